@@ -18,8 +18,8 @@ import { type Batch, WriteQueue } from "./write-queue.ts";
 
 /** What consensus reports. All are called synchronously, in order. */
 export interface DriverEvents {
-  /** A change of the log, before it is written and before any message of the step leaves. */
-  logged(change: Pick<Effects, "resetLog" | "append">): void;
+  /** The log goes on with these entries; before they are written, and before any message of the step leaves. */
+  logged(entries: readonly Entry[]): void;
   committed(entries: readonly Entry[]): void;
   readsConfirmed(reads: Effects["confirmedReads"]): void;
   readsRefused(positions: readonly number[]): void;
@@ -142,7 +142,7 @@ export class ConsensusDriver {
     if (this.#queue.push(effects)) this.#write();
     const { events } = this.#options;
     this.#lastAppended = effects.append.at(-1)?.index ?? this.#lastAppended;
-    if (effects.append.length > 0 || effects.resetLog !== undefined) events.logged(effects);
+    if (effects.append.length > 0) events.logged(effects.append);
     for (const envelope of effects.messages) this.#options.send(envelope);
     if (effects.committed.length > 0) {
       events.committed(effects.committed);
@@ -246,9 +246,8 @@ export class ConsensusDriver {
     return this.#queue.take(room === undefined);
   }
 
-  async #persist({ resetLog, hardState, append, commitIndex, messages }: Batch): Promise<void> {
+  async #persist({ hardState, append, commitIndex, messages }: Batch): Promise<void> {
     const { clock, log, onSynced, send } = this.#options;
-    if (resetLog !== undefined) await log.reset(resetLog);
     if (hardState !== undefined || append.length > 0 || commitIndex !== undefined) {
       const beganMs = clock.monotonicMs();
       await log.persist({ hardState, append, commitIndex });

@@ -3,7 +3,7 @@ import { mayChangeMembers } from "../catalog/codec.ts";
 import { foreseenMembers, type GroupAt } from "../catalog/foreseen-members.ts";
 import type { MemberRecord } from "../catalog/types.ts";
 import type { Roster } from "../peers/calls/hello.ts";
-import type { Effects, Entry } from "../raft/types.ts";
+import type { Entry } from "../raft/types.ts";
 
 /** The members by the catalog, and up to which entry. */
 export interface AppliedGroup extends GroupAt {
@@ -37,10 +37,10 @@ export class MembersByLog {
     this.#foresee();
   }
 
-  /** The log was reset, or goes on with these entries from the first of them on. */
-  logged({ resetLog, append }: Pick<Effects, "resetLog" | "append">): void {
+  /** The log goes on with these entries from the first of them on. */
+  logged(append: readonly Entry[]): void {
     const from = append[0]?.index ?? Number.POSITIVE_INFINITY;
-    const kept = resetLog === undefined ? this.#pending.filter(({ index }) => index < from) : [];
+    const kept = this.#pending.filter(({ index }) => index < from);
     const news = append.filter(mayMatter);
     if (news.length === 0 && kept.length === this.#pending.length) return;
     this.#pending = [...kept, ...news];

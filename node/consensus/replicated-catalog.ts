@@ -120,7 +120,7 @@ export class ReplicatedCatalog implements Replication {
       send: ({ to, message }) => options.send(to, { type: "raft", message }),
       events: {
         committed: (entries) => this.#applier.enqueue(entries),
-        logged: (change) => this.#membersByLog.logged(change),
+        logged: (entries) => this.#membersByLog.logged(entries),
         readsConfirmed: (reads) => this.#requests.readsConfirmed(reads),
         readsRefused: (positions) => this.#requests.readsRefused(positions),
         leadership: (change) => this.#leadershipChanged(change),

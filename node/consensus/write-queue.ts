@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { LogIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import type { Effects, Entry, Envelope, HardState, LogPosition } from "../raft/types.ts";
+import type { Effects, Entry, Envelope, HardState } from "../raft/types.ts";
 import { depthOf, type QueueDepth } from "./queue-depth.ts";
 
 /** What one sync makes durable, and the messages that may leave after it. */
 export interface Batch {
-  readonly resetLog: LogPosition | undefined;
   readonly hardState: HardState | undefined;
   readonly append: readonly Entry[];
   /** The new commit index; undefined: unchanged. */
@@ -15,7 +14,6 @@ export interface Batch {
 }
 
 interface Waiting {
-  readonly resetLog: LogPosition | undefined;
   hardState: HardState | undefined;
   readonly append: Entry[];
   commitIndex: LogIndex | undefined;
@@ -40,22 +38,22 @@ export class WriteQueue {
   }
 
   /** False when the step has nothing to write, and no message that waits for a write. */
-  push(effects: Pick<Effects, "resetLog" | "hardState" | "append" | "commitIndex" | "messagesAfterSync">): boolean {
-    const { resetLog, hardState, append, commitIndex, messagesAfterSync } = effects;
-    const isWritten = resetLog !== undefined || hardState !== undefined || append.length > 0;
+  push(effects: Pick<Effects, "hardState" | "append" | "commitIndex" | "messagesAfterSync">): boolean {
+    const { hardState, append, commitIndex, messagesAfterSync } = effects;
+    const isWritten = hardState !== undefined || append.length > 0;
     // While the disk hangs, the same answer to each heartbeat would pile up here.
     const messages = messagesAfterSync.filter((each) => isWritten || !this.#hasWaiting(each));
     if (!isWritten && messages.length === 0) return false;
     // The commit index alone is not worth a write.
     const known = hardState !== undefined || append.length > 0 ? commitIndex : undefined;
-    this.#waiting.push({ resetLog, hardState, append: [...append], commitIndex: known, messages });
+    this.#waiting.push({ hardState, append: [...append], commitIndex: known, messages });
     this.#count(append, 1);
     return true;
   }
 
   /** The commit index is to be written, even alone. */
   pushCommitIndex(commitIndex: LogIndex): void {
-    this.#waiting.push({ resetLog: undefined, hardState: undefined, append: [], commitIndex, messages: [] });
+    this.#waiting.push({ hardState: undefined, append: [], commitIndex, messages: [] });
   }
 
   /**
@@ -68,7 +66,7 @@ export class WriteQueue {
     if (batch === undefined) return undefined;
     for (;;) {
       const next = this.#waiting[0];
-      if (next === undefined || next.resetLog !== undefined || batch.append.length >= maxBatchEntries) return batch;
+      if (next === undefined || batch.append.length >= maxBatchEntries) return batch;
       if (!room && next.append.length > 0) return batch;
       const [last, first] = [batch.append.at(-1), next.append[0]];
       if (last !== undefined && first !== undefined) {
@@ -101,10 +99,8 @@ export class WriteQueue {
       each.hardState = undefined;
       each.messages = each.messages.filter((envelope) => !isVote(envelope));
     }
-    this.#waiting = this.#waiting.filter(
-      ({ resetLog, append, messages: left }) => resetLog !== undefined || append.length > 0 || left.length > 0,
-    );
-    return { resetLog: undefined, hardState, append: [], commitIndex: undefined, messages };
+    this.#waiting = this.#waiting.filter(({ append, messages: left }) => append.length > 0 || left.length > 0);
+    return { hardState, append: [], commitIndex: undefined, messages };
   }
 
   #hasWaiting(envelope: Envelope): boolean {

@@ -63,9 +63,4 @@ export class ConfigurationHistory {
     const kept = this.#adopted.findLastIndex((each) => each.index <= index);
     if (kept > 0) this.#adopted.splice(0, kept);
   }
-
-  /** A snapshot replaced the log. */
-  reset(index: LogIndex, configuration: Configuration): void {
-    this.#adopted = [{ index, configuration }];
-  }
 }

@@ -1,6 +1,6 @@
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import type { Effects, Entry, Envelope, HardState, Leadership, LogPosition, RaftMessage } from "./types.ts";
+import type { Effects, Entry, Envelope, HardState, Leadership, RaftMessage } from "./types.ts";
 
 /** Collects the effects of one step. */
 export class EffectsDraft {
@@ -14,7 +14,6 @@ export class EffectsDraft {
   refusedMembership: Effects["refusedMembership"];
   snapshotNeeded: Effects["snapshotNeeded"];
   contradicted: Effects["contradicted"];
-  resetLog: LogPosition | undefined;
 
   append(entries: readonly Entry[]): void {
     const [last, first] = [this.#append.at(-1), entries[0]];
@@ -64,7 +63,6 @@ export class EffectsDraft {
       loads: this.#loads,
       snapshotNeeded: this.snapshotNeeded,
       contradicted: this.contradicted,
-      resetLog: this.resetLog,
     };
   }
 }

@@ -1,11 +1,10 @@
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { becomeFollower, hearLeader } from "./roles.ts";
+import { hearLeader } from "./roles.ts";
 import { commitThrough, type RaftState, send, sendAfterSync } from "./state.ts";
-import type { Configuration, Entry, Input, LogPosition, RaftMessage } from "./types.ts";
+import type { Entry, LogPosition, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
-type SnapshotInstalled = Extract<Input, { type: "snapshot-installed" }>;
 
 /** Appends the leader's entries if the logs agree up to there (§5.3). */
 export function onAppendRequest(state: RaftState, from: NodeId, request: Message<"append-request">): void {
@@ -110,7 +109,10 @@ function acknowledge(state: RaftState, leader: NodeId, matchIndex: LogIndex): vo
   sendAfterSync(state, leader, { type: "append-response", term: state.term, result: { type: "matched", matchIndex } });
 }
 
-/** What this node needs is trimmed from the leader's log: pull a snapshot, unless it is here after all. */
+/**
+ * What this node needs is trimmed from the leader's log: pull a snapshot, unless it is here after all. A snapshot never enters a running
+ * core: the node begins anew on it (decision 5).
+ */
 export function onInstallSnapshotRequest(
   state: RaftState,
   from: NodeId,
@@ -123,36 +125,6 @@ export function onInstallSnapshotRequest(
   if (snapshot.index > state.commitIndex && state.log.matches(snapshot)) commitThrough(state, snapshot.index);
   if (snapshot.index <= state.commitIndex) acknowledge(state, from, state.commitIndex);
   else state.effects.snapshotNeeded = { from, position: snapshot };
-}
-
-/**
- * A snapshot is durable in the catalog: the log continues after it, and keeps later entries if it has the snapshot's
- * last one. The snapshot's term counts like that of a leader's message: leaders of earlier terms, which may have other
- * entries there, are not followed any more.
- */
-export function snapshotInstalled(state: RaftState, { position, configuration, term }: SnapshotInstalled): void {
-  const { log } = state;
-  if (term > state.term) becomeFollower(state, term, undefined);
-  if (position.index <= state.handedOut) return;
-  if (log.matches(position)) commitThrough(state, position.index);
-  else resetTo(state, position, configuration);
-  state.handedOut = position.index;
-  noteApplied(state, position.index);
-  const { leader, leading } = state;
-  if (leading !== undefined) leading.uncommittedBytes = log.bytesAfter(state.commitIndex);
-  else if (leader !== undefined) acknowledge(state, leader, position.index);
-}
-
-function resetTo(state: RaftState, position: LogPosition, configuration: Configuration): void {
-  const { log, commitIndex, role, term } = state;
-  invariant(position.term <= term, () => `a snapshot at ${position.index} of term ${position.term} in term ${term}`);
-  // A leader holds everything that was committed before its term (LeaderCompleteness).
-  invariant(role !== "leader", () => `no ${position.index} of term ${position.term} here, which leads term ${term}`);
-  invariant(position.index > commitIndex, () => `snapshot at ${position.index} contradicts commit ${commitIndex}`);
-  log.reset(position);
-  state.configurations.reset(position.index, configuration);
-  state.commitIndex = position.index;
-  state.effects.resetLog = position;
 }
 
 /** Entries up to `index` are applied. */

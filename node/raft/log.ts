@@ -167,17 +167,6 @@ export class RaftLog {
     this.#runs.dropThrough(through);
   }
 
-  /** Empties the log, because a snapshot covers everything up to `position`. */
-  reset(position: LogPosition): void {
-    this.#runs = new TermRuns(position, [], position.index);
-    this.#cached = [];
-    this.#head = 0;
-    this.#appliedBytes = 0;
-    this.#applied = position.index;
-    this.#persisted = position.index;
-    this.#unsynced = this.#unsynced.map((each) => ({ ...each, rewritten: true }));
-  }
-
   /** Bytes of all entries after `index`, which must be cached. */
   bytesAfter(index: LogIndex): number {
     let bytes = 0;

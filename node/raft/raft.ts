@@ -4,7 +4,7 @@
  *
  *   input ──► Raft.step ──► by message and role                             ──► Effects
  *              terms        election.ts   who leads
- *                           follower.ts   takes in appends and snapshots
+ *                           follower.ts   takes in appends, asks for snapshots
  *                           leader.ts     commits, confirms reads; replicate.ts, transfer.ts, membership.ts
  *                           state.ts      the one record all of them change
  */
@@ -28,7 +28,6 @@ import {
   onCommitNotice,
   onHeartbeatRequest,
   onInstallSnapshotRequest,
-  snapshotInstalled,
 } from "./follower.ts";
 import { beat, lead, onReadIndexRequest, propose, registerRead } from "./leader.ts";
 import { learnLogEnd, settleDoubt } from "./lost-promises.ts";
@@ -145,8 +144,6 @@ export class Raft implements ConsensusCore {
       case "entries-loaded":
         if (state.leading !== undefined) onEntriesLoaded(state, state.leading, input.to, input.entries);
         return;
-      case "snapshot-installed":
-        return snapshotInstalled(state, input);
       case "peer-refused":
         return this.#peerRefused(input.peer);
       case "transfer-leadership":

@@ -150,16 +150,6 @@ export type Input =
   | { readonly type: "trimmed"; readonly through: LogIndex }
   /** Answers `Effects.loads`: entries read back from disk, in order, perhaps fewer than asked. */
   | { readonly type: "entries-loaded"; readonly to: NodeId; readonly entries: readonly Entry[] }
-  /**
-   * A snapshot is durable in this node's catalog, and stands for everything up to `position`. `term` is that of its source:
-   * the leaders that committed what is in it led in no later one.
-   */
-  | {
-      readonly type: "snapshot-installed";
-      readonly position: LogPosition;
-      readonly configuration: Configuration;
-      readonly term: Term;
-    }
   /** The connection to `peer` broke and a new one was refused: its process is gone. */
   | { readonly type: "peer-refused"; readonly peer: NodeId }
   /** Hands leadership to `to`, or to the most up-to-date voter when left out. A follower asks its leader to do so. */
@@ -219,8 +209,6 @@ export interface Effects {
   readonly contradicted: LogPosition | undefined;
   /** Set when role, term or known leader changed. */
   readonly leadership: Leadership | undefined;
-  /** Set to the log position after a snapshot replaced the log: the log store must be reset to it before anything else. */
-  readonly resetLog: LogPosition | undefined;
 }
 
 export interface Leadership {

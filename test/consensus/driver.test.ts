@@ -102,21 +102,6 @@ describe("driver: persist, then send", () => {
     assert.ok(fatal[0] instanceof InvariantError);
   });
 
-  test("a log reset comes after the writes before it, and before those with it", async () => {
-    const { log, step, sent } = buildDriver();
-    step({ append: [entry(2)] });
-    step({ append: [entry(3)] });
-    step({ resetLog: { index: logIndex(9), term: term(2) }, messagesAfterSync: [envelope(1)] });
-    step({ append: [entry(10, 2)] });
-    for (const what of ["persist 2@1", "persist 3@1", "reset 9"]) {
-      assert.deepEqual(sent, []);
-      assert.equal(await log.finishNext(), what);
-    }
-    assert.equal(await log.finishNext(), "persist 10@2");
-    await turn();
-    assert.deepEqual(numbersOf(sent), [1]);
-  });
-
   for (const turns of [0, 1, 2, 3, 4])
     test(`what is queued ${turns} turns after a write was synced is written, too`, async () => {
       const { core, log, driver, step } = buildDriver();

@@ -34,7 +34,6 @@ const away: readonly Entry[] = [
   commandEntry(6),
 ];
 const back: readonly Entry[] = [commandEntry(7, add(reborn)), configured(8, [n1, n2, n3])];
-const append = (entries: readonly Entry[]) => ({ resetLog: undefined, append: entries });
 
 function foreseen(unapplied: readonly Entry[] = []): MembersByLog {
   return new MembersByLog(founded, unapplied, () => false);
@@ -50,18 +49,16 @@ describe("foreseen roster", () => {
     assert.equal(life(foreseen([...away, ...back])), "reborn");
     const roster = foreseen(away);
     assert.equal(life(roster), "former");
-    roster.logged(append(back));
+    roster.logged(back);
     assert.equal(life(roster), "reborn");
   });
 
-  test("what is truncated from the log counts no more, whether other entries take its place or a snapshot", () => {
+  test("what is truncated from the log counts no more", () => {
     const roster = foreseen([...away, ...back]);
-    roster.logged(append([commandEntry(7)]));
+    roster.logged([commandEntry(7)]);
     assert.equal(life(roster), "former");
-    roster.logged(append(back));
+    roster.logged(back);
     assert.equal(life(roster), "reborn");
-    roster.logged({ resetLog: { index: logIndex(9), term: back[0]?.term as Entry["term"] }, append: [] });
-    assert.equal(life(roster), "former");
   });
 
   test("a roster that is as new as the log's word goes by itself", () => {

@@ -1,3 +1,4 @@
+import type { Term } from "../../node/base/ids.ts";
 import { isAtLeast } from "../../node/raft/log-position.ts";
 import type { Entry, LogPosition } from "../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
@@ -14,7 +15,7 @@ export class PlainWrites implements DiskWrites {
   }
 
   get from(): number {
-    const firsts = this.#waiting.map(({ resetLog, append }) => resetLog?.index ?? append[0]?.index ?? Infinity);
+    const firsts = this.#waiting.map(({ append }) => append[0]?.index ?? Infinity);
     return Math.min(Infinity, ...firsts);
   }
 
@@ -31,11 +32,6 @@ export class PlainWrites implements DiskWrites {
     if (write === undefined) return undefined;
     const disk = this.#disk;
     const hadPromised = isAtLeast(this.#last, disk.promised);
-    if (write.resetLog !== undefined) {
-      disk.base = write.resetLog;
-      disk.entries = [];
-      this.#replaced = undefined;
-    }
     if (write.hardState !== undefined) disk.hardState = write.hardState;
     const first = write.append[0];
     if (first !== undefined) {
@@ -49,6 +45,14 @@ export class PlainWrites implements DiskWrites {
 
   drop(): void {
     this.#waiting = [];
+  }
+
+  raiseTerm(term: Term): void {
+    this.#disk.hardState = { term, votedFor: undefined };
+  }
+
+  logReset(): void {
+    this.#replaced = undefined;
   }
 
   /** What was last written over older entries is gone, so that those are back; false when nothing was written so. */

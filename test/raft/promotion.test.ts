@@ -130,7 +130,7 @@ test("Promotion: a learner that is probed, or pulls a snapshot, does not become 
   assert.equal(progressOf(pulling, n4)?.state, "snapshot");
   assert.equal(pulling.change(n1, [n1, n2, n3, n4]), "learner-behind");
   pulling.at(n4).installSnapshotOf(pulling.at(n1));
-  pulling.run(3 * heartbeatMs);
+  pulling.run(electionTimeoutMs + 3 * heartbeatMs);
   assert.equal(pulling.change(n1, [n1, n2, n3, n4]), undefined);
   pulling.run(heartbeatMs);
   assert.deepEqual(pulling.configurationAt(n4).voters, [n1, n2, n3, n4]);

@@ -211,8 +211,8 @@ test("Raft: a follower that is told of a commit between heartbeats answers only 
   const { result } = only(messagesOf(ahead, "append-response", n2));
   assert.deepEqual(result, { type: "rejected", previousIndex: 3, hint: at(2, 1) });
   assert.equal(solo.core.status().commitIndex, 2);
-  const configuration = configurationOf({ voters: [n1, n2, n3] });
-  solo.step({ type: "snapshot-installed", position: at(5, 1), configuration, term: term(1) });
+  solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1, 1], 3), commit: 5 }));
+  solo.step({ type: "trimmed", through: logIndex(5) });
   const late = tell(3);
   assert.deepEqual([late.messages, late.messagesAfterSync], [[], []], "it is trimmed here, and committed");
 });

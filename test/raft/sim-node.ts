@@ -32,7 +32,6 @@ export interface Disk {
 
 /** What one step wrote, and what waits for it. */
 export interface PendingWrite {
-  readonly resetLog: LogPosition | undefined;
   readonly hardState: HardState | undefined;
   readonly append: readonly Entry[];
   readonly commitIndex: LogIndex | undefined;
@@ -50,6 +49,10 @@ export interface DiskWrites {
   revert(): boolean;
   /** The catalog is about to move on from here, in a write that is not synced by itself. */
   applying?(catalog: Pick<Disk, "applied" | "configuration">): void;
+  /** Writes a later term, without a vote, at once. */
+  raiseTerm(term: HardState["term"]): void;
+  /** A start has emptied the log. */
+  logReset(): void;
   /** The catalog is durable as it is. */
   catalogSynced?(): void;
   readonly isIdle: boolean;
@@ -127,6 +130,7 @@ export class SimNode {
       disk.entries = [];
       disk.commitIndex = disk.applied.index;
       if (hadPromised) disk.promised = disk.applied;
+      this.#writes.logReset();
     }
     if (this.hasPromised) disk.promised = this.diskLast;
     this.memory = [...disk.entries];
@@ -188,9 +192,9 @@ export class SimNode {
     this.#remember(effects);
     if (!this.alive.status().lostPromises) this.disk.isClaimLost = false;
     this.#hooks.stepped(this, input, effects);
-    const { resetLog, hardState, append, commitIndex, messagesAfterSync: messages } = effects;
-    if (resetLog !== undefined || hardState !== undefined || append.length > 0 || messages.length > 0)
-      this.#writes.push({ resetLog, hardState, append, commitIndex, messages });
+    const { hardState, append, commitIndex, messagesAfterSync: messages } = effects;
+    if (hardState !== undefined || append.length > 0 || messages.length > 0)
+      this.#writes.push({ hardState, append, commitIndex, messages });
     for (const envelope of effects.messages) this.#hooks.send(this.id, envelope);
     this.confirmedReads.push(...effects.confirmedReads);
     this.refusedReads.push(...effects.refusedReads);
@@ -229,7 +233,7 @@ export class SimNode {
     return true;
   }
 
-  /** Trims the log through what is applied; not while older writes wait, for a trim must not overtake a reset. */
+  /** Trims the log through what is applied, once no write waits. */
   trim(through: LogIndex): void {
     const { disk } = this;
     if (!this.#writes.isIdle) return;
@@ -243,16 +247,22 @@ export class SimNode {
     this.step(this.#nowMs, { type: "trimmed", through });
   }
 
-  /** The catalog of `source`, whole and durable, takes the place of this one. */
+  /** The catalog of `source`, whole and durable, takes the place of this one, and the core begins anew on it. */
   installSnapshotOf(source: SimNode): void {
-    const { applied, configuration } = source.disk;
-    const { term: ofSource } = source.alive.status();
+    this.install({ ...source.disk, term: source.alive.status().term });
+  }
+
+  /** `term`: that of the source; the leaders that committed what is in the snapshot led in no later one. */
+  install(snapshot: Pick<Disk, "applied" | "configuration"> & Pick<HardState, "term">): void {
+    const { disk } = this;
     this.snapshotNeeded = undefined;
-    if (applied.index <= this.disk.applied.index || this.#unapplied.length > 0) return;
+    if (snapshot.applied.index <= disk.applied.index) return;
+    this.crash();
     this.#writes.catalogSynced?.();
-    this.disk.applied = applied;
-    this.disk.configuration = configuration;
-    this.step(this.#nowMs, { type: "snapshot-installed", position: applied, configuration, term: ofSource });
+    if (snapshot.term > disk.hardState.term) this.#writes.raiseTerm(snapshot.term);
+    disk.applied = snapshot.applied;
+    disk.configuration = snapshot.configuration;
+    this.start(this.#nowMs);
   }
 
   /** The entry as the running core has it; undefined where it is trimmed or not there. */
@@ -292,11 +302,7 @@ export class SimNode {
     return found.slice(0, count);
   }
 
-  #remember({ resetLog, append }: Effects): void {
-    if (resetLog !== undefined) {
-      this.memoryBase = resetLog;
-      this.memory = [];
-    }
+  #remember({ append }: Effects): void {
     const first = append[0];
     if (first !== undefined)
       this.memory = [...this.memory.slice(0, first.index - this.memoryBase.index - 1), ...append];

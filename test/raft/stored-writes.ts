@@ -1,4 +1,4 @@
-import { logIndex } from "../../node/base/ids.ts";
+import { logIndex, type Term } from "../../node/base/ids.ts";
 import { type Batch, WriteQueue } from "../../node/consensus/write-queue.ts";
 import { isAtLeast } from "../../node/raft/log-position.ts";
 import type { Configuration, Entry, LogPosition } from "../../node/raft/types.ts";
@@ -49,10 +49,10 @@ export class StoredWrites implements DiskWrites {
     return this.#underWay === undefined && this.#touched.length === 0;
   }
 
-  push({ resetLog, hardState, append, commitIndex = logIndex(0), messages }: PendingWrite): void {
-    const from = resetLog?.index ?? append[0]?.index;
+  push({ hardState, append, commitIndex = logIndex(0), messages }: PendingWrite): void {
+    const from = append[0]?.index;
     if (from !== undefined) this.#touched.push({ from, count: append.length });
-    this.#queue.push({ resetLog, hardState, append, commitIndex, messagesAfterSync: messages });
+    this.#queue.push({ hardState, append, commitIndex, messagesAfterSync: messages });
   }
 
   next(): PendingWrite | "under way" | undefined {
@@ -79,6 +79,15 @@ export class StoredWrites implements DiskWrites {
     this.#formerCatalogs = [...this.#formerCatalogs.slice(1 - maxFormer), { applied, configuration }];
   }
 
+  raiseTerm(term: Term): void {
+    this.#writeBothSlots({ hardState: { term, votedFor: undefined } });
+  }
+
+  logReset(): void {
+    this.#formerLogs = [];
+    this.#otherSlot = slotOf(this.#disk);
+  }
+
   catalogSynced(): void {
     this.#formerCatalogs = [];
   }
@@ -102,17 +111,8 @@ export class StoredWrites implements DiskWrites {
     return hasFormer;
   }
 
-  *#stepsOf({ resetLog, hardState, append, commitIndex = this.#disk.commitIndex }: Batch): Generator<void, void> {
+  *#stepsOf({ hardState, append, commitIndex = this.#disk.commitIndex }: Batch): Generator<void, void> {
     const disk = this.#disk;
-    const hadPromised = isAtLeast(this.#last, disk.promised);
-    if (resetLog !== undefined) {
-      disk.base = resetLog;
-      disk.entries = [];
-      this.#formerLogs = [];
-      const isRefilled = hadPromised || isAtLeast(resetLog, disk.promised);
-      this.#writeBothSlots({ commitIndex: resetLog.index, ...(isRefilled ? { promised: resetLog } : {}) });
-      yield;
-    }
     const first = append[0];
     const before = first !== undefined && first.index <= this.#last.index ? this.#positionBefore(first) : undefined;
     const lowered = before !== undefined && isAtLeast(this.#last, disk.promised) ? { promised: before } : {};
@@ -148,8 +148,7 @@ export class StoredWrites implements DiskWrites {
     this.#otherSlot = slotOf(this.#disk);
   }
 
-  #forgetTouched({ resetLog, append }: Batch): void {
-    if (resetLog !== undefined && this.#touched[0]?.count === 0) this.#touched.shift();
+  #forgetTouched({ append }: Batch): void {
     for (let left = append.length; left > 0; ) left -= this.#touched.shift()?.count ?? left;
   }
 }

@@ -16,7 +16,6 @@ export const noEffects: Effects = {
   snapshotNeeded: undefined,
   contradicted: undefined,
   leadership: undefined,
-  resetLog: undefined,
 };
 
 export const tick: Input = { type: "tick" };

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { CatalogMeta } from "../../../node/catalog/apply.ts";
 import { digestHex } from "../../../node/catalog/digest.ts";
@@ -96,6 +97,9 @@ export class Checks {
         this.#begun.add(node);
         this.#landmarks.started(from.applied, from.configuration);
         this.#guard(() => {
+          must("ConfigurationKept", isDeepStrictEqual(from.configuration, meta.configuration), () => {
+            return `${node} begins with another configuration than is in its catalog`;
+          });
           this.consensus.started(node, from);
           this.#metas.delete(node);
           this.#applied(node, meta);

@@ -137,15 +137,6 @@ export class ConsensusChecks {
     if (watched === undefined) return;
     if (input.type === "log-persisted" && watched.log.termAt(input.last.index) === input.last.term)
       watched.persisted = Math.max(watched.persisted, input.last.index);
-    if (input.type === "snapshot-installed" && effects.resetLog === undefined)
-      watched.committed = Math.max(watched.committed, input.position.index);
-    if (input.type === "snapshot-installed" && effects.resetLog !== undefined) {
-      watched.configurations.reset(effects.resetLog.index, input.configuration);
-      const { configuration } = core.status();
-      must("ConfigurationKept", JSON.stringify(configuration) === JSON.stringify(input.configuration), () => {
-        return `${node} goes on after a snapshot with another configuration than is in it`;
-      });
-    }
     if (input.type === "trimmed") watched.log.trim(input.through);
     if (input.type === "message") checkVotes(watched, input.from, input.message, effects, this.#promisesOf(node).last);
     const { contradicted } = effects;
@@ -221,16 +212,8 @@ export class ConsensusChecks {
     watched.votedFor = hardState.votedFor;
   }
 
-  #checkLog(watched: Watched, { append, resetLog }: Effects, core: ConsensusCore): void {
+  #checkLog(watched: Watched, { append }: Effects, core: ConsensusCore): void {
     const { node, log, configurations, role } = watched;
-    if (resetLog !== undefined) {
-      must("LeaderAppendOnly", role?.role !== "leader", () => `${node} leads and drops its log`);
-      log.reset(resetLog);
-      if (!watched.isRefilling) this.#promisesOf(node).last = resetLog;
-      watched.persisted = Math.max(watched.persisted, resetLog.index);
-      watched.committed = Math.max(watched.committed, resetLog.index);
-      watched.configurationEntries = watched.configurationEntries.filter((index) => index > resetLog.index);
-    }
     const [first] = append;
     if (first === undefined) return;
     if (first.index <= log.lastIndex) {

@@ -36,11 +36,6 @@ export class LogView {
     for (const { term } of entries) this.#terms.push(term);
   }
 
-  reset(base: LogPosition): void {
-    this.#base = base;
-    this.#terms = [];
-  }
-
   trim(through: LogIndex): void {
     const term = this.termAt(through);
     if (term === undefined || through <= this.#base.index) return;

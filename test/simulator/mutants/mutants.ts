@@ -747,12 +747,15 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the configuration is lost under a snapshot",
-    foundBy: ["ConfigurationKept", "ElectionSafety", ...undone],
+    foundBy: ["ConfigurationKept"],
     edits: [
       {
-        file: "raft/follower.ts",
-        from: "state.configurations.reset(position.index, configuration);",
-        to: "state.configurations.reset(position.index, state.configurations.current);",
+        file: "consensus/open-replicated-catalog.ts",
+        from: "const core = new Raft(from);",
+        to: `const before = (globalThis.configurations ??= new Map());
+          if (options.hasReplaced) from.configuration = before.get(options.incarnation) ?? from.configuration;
+          before.set(options.incarnation, from.configuration);
+          const core = new Raft(from);`,
       },
     ],
   },
