@@ -46,6 +46,4 @@ test("Level: it rises once all have been up for ten times as long as a node may 
   assert.equal(after(1_000), undefined);
   isUp = true;
   assert.deepEqual([after(1_000), after(299_999), after(1)], [undefined, undefined, currentLevel]);
-  watch.reset();
-  assert.equal(after(0), undefined);
 });

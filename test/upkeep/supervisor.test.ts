@@ -284,6 +284,20 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
+  test("the wait for a higher level goes on across changes of leader", async () => {
+    const group = new Supervised(releasedFounding, 1_000);
+    const build = { version: "1.0.0", level: currentLevel };
+    group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
+    group.supervisor.start();
+    for (const leader of [n1, n2, undefined, n1]) {
+      assert.deepEqual(group.proposed, []);
+      group.replication.follow(leader);
+      await group.pass(3);
+    }
+    assert.deepEqual(group.proposed, ["raise-level"]);
+    await group.supervisor.stop();
+  });
+
   test("disks are evened out beside a file that is lost: that cannot be mended", async () => {
     const group = new Supervised();
     group.heard = (node) => {

@@ -26,7 +26,8 @@ const wellForGraces = 10;
 
 /**
  * When the leader raises the group's level by itself: once every node has been up for a while, with a release that can follow. There is
- * no way back to an older release afterwards, and the first minutes show whether a node bears the new one.
+ * no way back to an older release afterwards, and the first minutes show whether a node bears the new one. Followers watch as
+ * well, so that a change of leader does not begin the wait anew.
  */
 export class LevelWatch {
   readonly #options: { readonly graceMs: number; readonly clock: Clock; readonly heard: Gossip["of"] };
@@ -44,10 +45,5 @@ export class LevelWatch {
     const level = isWell ? levelForAll(members, heard) : undefined;
     if (level !== this.#well?.level) this.#well = level === undefined ? undefined : { level, sinceMs: nowMs };
     return this.#well !== undefined && nowMs - this.#well.sinceMs >= wellForGraces * graceMs ? level : undefined;
-  }
-
-  /** This node does not lead: what it saw before counts no more. */
-  reset(): void {
-    this.#well = undefined;
   }
 }

@@ -93,16 +93,15 @@ export class Supervisor {
 
   #look(): void {
     if (this.#stopping.signal.aborted) return;
+    this.#noting ??= this.#attempt(this.#note(), () => {
+      this.#noting = undefined;
+    });
     if (!this.#leads) {
       this.#watch.reset();
-      this.#level.reset();
       for (const walk of this.#walks) walk.reset();
       return;
     }
     this.#follow();
-    this.#noting ??= this.#attempt(this.#note(), () => {
-      this.#noting = undefined;
-    });
     this.#moving ??= this.#attempt(this.#move(), () => {
       this.#moving = undefined;
     });
@@ -137,6 +136,7 @@ export class Supervisor {
     const { group, heard, clock, logger, graceMs } = this.#options;
     const present = readLevel(group.catalog);
     const level = present < currentLevel ? this.#level.look(group.members()) : undefined;
+    if (!this.#leads) return;
     if (level !== undefined && present < level) {
       logger.info({ level }, "every node is well and can follow further rules: the group's level is raised");
       await group.propose({ type: "raise-level", level });
