@@ -53,6 +53,7 @@ export async function joinGroup(
     ownStart: new OwnStart(directory.starts, () => directory.countStart()),
     stores,
     send: (to, frame) => !late.isForeign && streams.send(to, frame),
+    isBacklogged: (to) => streams.queuedBytes(to) > 0,
     peers,
     heard: (node) => gossip.of(node),
     isAsConfigured: (node) => members.isAsConfigured(node),

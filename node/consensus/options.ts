@@ -29,6 +29,8 @@ export interface ReplicatedCatalogOptions {
     readonly catalog: CatalogStore;
   };
   readonly send: (to: NodeId, frame: PeerFrame) => void;
+  /** Whether frames wait for the link to that node. */
+  readonly isBacklogged: (to: NodeId) => boolean;
   readonly peers: Pick<PeerClient, "snapshotChunk">;
   /** A node's last status. */
   readonly heard: Gossip["of"];

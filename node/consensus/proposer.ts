@@ -17,6 +17,8 @@ export interface ProposerOptions {
   readonly applied: () => LogIndex;
   /** Sends encoded proposals to the leader, at most `maxSubmitBytes` of them or a single one; may lose them. */
   readonly submit: (proposals: readonly Uint8Array[]) => void;
+  /** Whether some of what was submitted still waits for its link. */
+  readonly isBacklogged: () => boolean;
 }
 
 interface Pending {
@@ -178,7 +180,9 @@ export class Proposer {
     this.#cancelResubmit = undefined;
     if (this.#pending.size === 0) return;
     const nowMs = clock.monotonicMs();
-    const due = this.#wanted([...this.#pending.values()].filter(({ dueMs }) => dueMs <= nowMs));
+    // What has not left is not lost, and a second copy would only make a slow link slower.
+    const sent = this.#options.isBacklogged() ? [] : [...this.#pending.values()];
+    const due = this.#wanted(sent.filter(({ dueMs }) => dueMs <= nowMs));
     for (const pending of due) this.#wait(pending, 2 * pending.waitMs);
     this.#submit(due.map(({ bytes }) => bytes));
     this.#cancelResubmit = clock.after(resubmitMs, () => this.#resubmitDue());

@@ -150,6 +150,10 @@ export class ReplicatedCatalog implements Replication {
       applied: () => this.applied,
       timeoutMs: tuning.quorumTimeoutMs,
       submit: (proposals) => this.#submit(proposals),
+      isBacklogged: () => {
+        const { leader } = this.#leadership;
+        return leader !== undefined && options.isBacklogged(leader);
+      },
       ask: (position) => this.#driver.step({ type: "read", position }),
     });
     this.#fetch = new CatalogFetch({

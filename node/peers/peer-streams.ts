@@ -52,6 +52,10 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
     return this.#outgoing.get(to)?.isConnected ?? false;
   }
 
+  queuedBytes(to: NodeId): number {
+    return this.#outgoing.get(to)?.queuedBytes ?? 0;
+  }
+
   accept(socket: Duplex, caller: Caller): void {
     const { directory, logger, timing, clock } = this.#context;
     const { nodeId: peer, incarnation } = caller;

@@ -32,6 +32,8 @@ export interface PeerStreams {
   /** Queues the frame for the peer; false when there is no connection or its queue is full, and the frame is dropped. */
   send(to: NodeId, frame: PeerFrame): boolean;
   isConnected(to: NodeId): boolean;
+  /** Bytes of frames for the peer that the kernel has not taken yet. */
+  queuedBytes(to: NodeId): number;
   close(): Promise<void>;
 }
 

@@ -18,7 +18,7 @@ function command(label = "a client"): Command {
 function build(options: { readonly maxPendingBytes?: number } = {}) {
   const clock = new ManualClock();
   const submitted: (readonly Uint8Array[])[] = [];
-  const state = { applied: logIndex(5) };
+  const state = { applied: logIndex(5), isBacklogged: false };
   const proposer = new Proposer({
     clock,
     chance: systemChance,
@@ -26,6 +26,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
     maxPendingBytes: options.maxPendingBytes ?? 1 << 20,
     applied: () => state.applied,
     submit: (proposals) => submitted.push(proposals),
+    isBacklogged: () => state.isBacklogged,
   });
   const ids = () => submitted.map((proposals) => proposals.map((bytes) => decodeProposal(bytes).id));
   return { clock, submitted, proposer, state, ids };
@@ -59,6 +60,20 @@ describe("proposer", () => {
     proposer.applied(id, done);
     proposer.applied(id, { type: "refused", code: "file-not-found", detail: "a later copy" });
     assert.deepEqual(await outcome, done);
+  });
+
+  test("it is not submitted again while a slow link still has to take it", async () => {
+    const { clock, proposer, state, ids } = build();
+    state.isBacklogged = true;
+    const outcome = proposer.propose(command());
+    await turn();
+    clock.advance(3000);
+    assert.equal(ids().length, 1);
+    state.isBacklogged = false;
+    clock.advance(1000);
+    assert.equal(ids().length, 2);
+    for (const id of ids().flat()) proposer.applied(id, done);
+    await outcome;
   });
 
   test("without a word it is submitted again under the same id, after 1 s, then after 2 s more", async () => {

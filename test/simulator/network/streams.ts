@@ -82,6 +82,7 @@ export class SimulatedStreams implements AcceptingPeerStreams {
   }
 
   readonly isConnected = (to: NodeId): boolean => this.#streams.isConnected(to);
+  readonly queuedBytes = (to: NodeId): number => this.#streams.queuedBytes(to);
   readonly accept = (socket: Duplex, caller: Caller): void => this.#streams.accept(socket, caller);
   readonly close = (): Promise<void> => this.#streams.close();
 
