@@ -29,6 +29,7 @@ const states = [
   "disks outgrown",
   "catalogs outgrown",
   "counts lowered after rot",
+  "segments hidden at a start",
   "files repaired after a death",
   "files lost with their disks",
   "groups restored",

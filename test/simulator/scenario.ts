@@ -17,6 +17,7 @@ import { type Backup, restoreGroup, takeBackup } from "./restoring.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 import { capacityBytes } from "./simulated-node.ts";
+import { hideSegments } from "./unread-segment.ts";
 import { isUpgraded, upgradeNodes } from "./upgrade.ts";
 import { must } from "./violation.ts";
 import { hasWantedReplicas } from "./wanted-replicas.ts";
@@ -134,11 +135,13 @@ async function quietEnd(world: World, workload: Workload): Promise<void> {
   await workload.publishers?.visitAll(members);
   await workload.archivist?.judge();
   await outliveOne(world, members, workload);
-  await makeRoom(world, members);
   for (const id of members) {
     const value = `fresh-${id}`;
     await performInQuiet(world, workload, { id, name: `fresh-${id}`, operation: { type: "deposit", value } });
   }
+  // Only these deposits show that no former command is still on a slow link, for which a small disk would have no room.
+  await until(world, "the fresh deposits are applied", quietLimitMs, () => isWhole(world, members));
+  await makeRoom(world, members);
   await until(
     world,
     "no orphaned blobs",
@@ -287,7 +290,7 @@ async function catchUpWithoutRoom(world: World, members: readonly NodeId[]): Pro
   await until(world, `the group is whole with ${id}`, quietLimitMs, () => isWhole(world, members), state);
 }
 
-/** A lower count leaves a good copy, whichever of them has rotted; so does a deposit of the same bytes once all have. */
+/** A lower count leaves a good copy, whichever of them has rotted; so do a deposit of the same bytes once all have, and a hidden segment. */
 async function keepGoodCopy(world: World, members: readonly NodeId[]): Promise<void> {
   if (!world.plan.hurtsCopies) return;
   const credentials = await register(world, new SeededChance(world.plan.seed, "who lowers a count"));
@@ -295,6 +298,7 @@ async function keepGoodCopy(world: World, members: readonly NodeId[]): Promise<v
   const state = () => members.map((id) => `${id}: ${stateOf(world, id)}`).join("; ");
   await until(world, "the replica that stays is a good one", quietLimitMs, isKept, state);
   await depositOverRot(world, members, credentials);
+  await hideSegments(world, members, credentials);
 }
 
 /** A node that may never take part again must not: it is refused, or never gets as far as to serve. */

@@ -73,4 +73,6 @@ export const regressions: readonly Regression[] = [
     durationMs: 4000,
     why: "after a restore a client finds its own files, and not another's",
   },
+  { seed: 7_001_046, durationMs: 4000, why: "the level rises though leadership changes more often than it waits" },
+  { seed: 7_001_135, durationMs: 4000, why: "a disk is made small only when no command is on a slow link any more" },
 ];

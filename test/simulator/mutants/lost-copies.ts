@@ -81,7 +81,7 @@ export const lostCopies: readonly Mutant[] = [
   {
     name: "a segment that cannot be read now is taken for an empty one",
     hurtsCopies: true,
-    durationMs: 8000,
+    durationMs: 2000,
     foundBy: ["LastCopy"],
     edits: [
       segmentsGoByTheIndex,

@@ -1,0 +1,39 @@
+import type { NodeId } from "../../node/base/ids.ts";
+import { parseFileName } from "../../node/catalog/names.ts";
+import type { Grant } from "../../node/depot/grant.ts";
+import type { Depot } from "../../node/depot/types.ts";
+import { bytesOf, type Credentials } from "./client.ts";
+import { mustBeKept } from "./kept-content.ts";
+import { SeededChance } from "./seeded-chance.ts";
+import { SimulatedClient } from "./simulated-client.ts";
+import type { World } from "./world.ts";
+
+const name = parseFileName("in an unread segment");
+const askAgainMs = 100;
+/** A node has read its segments, or tried to, by then. */
+const startsWithinMs = 300;
+
+/**
+ * The only holder of a small file loses its power, and with it what its index had not synced; at its next start the disk shows no segment.
+ * Once it shows them again, the file must be there.
+ */
+export async function hideSegments(world: World, members: readonly NodeId[], credentials: Credentials): Promise<void> {
+  const { plan, timeline } = world;
+  const random = new SeededChance(plan.seed, "unread segment");
+  const client = new SimulatedClient(world, random, credentials);
+  const value = `hidden-${plan.seed}`;
+  const file = { name, door: random.pick(members), bytes: bytesOf(value), terms: { replicas: 1 } };
+  let answer = await client.deposit(file);
+  for (; answer.type !== "done"; answer = await client.deposit(file)) await timeline.pause(askAgainMs);
+  const holders = answer.value.record.holders.map(({ node }) => world.node(node));
+  for (const holder of holders) {
+    holder.disk.refuse("/segments/0", "EIO");
+    holder.crash("power-cut");
+    holder.start();
+  }
+  await timeline.pause(startsWithinMs);
+  for (const holder of holders) holder.disk.relent();
+  world.coverage.count("segments hidden at a start");
+  const find = (depot: Depot, grant: Grant) => depot.retrieve(grant, name);
+  await mustBeKept(world, client, { check: "LastCopy", what: "a file in a hidden segment", value, find });
+}
