@@ -67,3 +67,18 @@ test("Rules: the leader's clock counts beside one that is wrong, about the same,
   );
   assert.equal(aheadOf(new Map()), 0);
 });
+
+test("Rules: a clock that is set years ahead counts at no moment, also before the next frame of a peer", () => {
+  const clock = new ManualClock();
+  const rightMs = clock.wallMs();
+  const heard = (node: NodeId) => {
+    const wallMs = node === n1 ? clock.wallMs() : rightMs;
+    return { status: nodeStatus(node, { wallMs }), lastSeenWallMs: wallMs, alive: true };
+  };
+  const agreed = agreedTime({ group: { members: () => nodes(3).map((id) => ({ id })) as never }, heard, clock });
+  assert.equal(agreed.wallMs(), rightMs);
+  clock.wallMs = () => rightMs + yearMs;
+  assert.equal(agreed.wallMs(), rightMs);
+  clock.advance(1000);
+  assert.equal(agreed.wallMs(), rightMs);
+});
