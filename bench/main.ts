@@ -9,17 +9,16 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { readOptions } from "../scripts/options.ts";
 import { cpuSecondsOf } from "../test/support/process-facts.ts";
-import { type Load, run } from "./load/run.ts";
+import { run } from "./load/run.ts";
 import { startDeposito, startDepositoS3 } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
 import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { System } from "./systems/system.ts";
 import { type Round, tableOf } from "./table.ts";
-import { type Operations, operationsOf, type Workload, workloads } from "./workloads.ts";
+import { type Clients, clientsOf, type Operations, operationsOf, workloads } from "./workloads.ts";
 
 type Start = (processes: Processes) => Promise<System>;
-type Clients = Pick<Load, "clients" | "request">;
 
 const usage = `npm run bench [-- --against DIR | --s3] [--quick]
 
@@ -73,14 +72,6 @@ async function prepare(start: Start): Promise<readonly [System, Operations]> {
   const operations = await operationsOf(system);
   say(`${system.name} is up, and has files`);
   return [system, operations];
-}
-
-/** Without those whose operation the system does not have. */
-function clientsOf(workload: Workload, operations: Operations): readonly Clients[] {
-  return workload.flatMap(({ operation, clients }) => {
-    const request = operations[operation];
-    return request === undefined ? [] : [{ clients, request }];
-  });
 }
 
 function cpuMsOf({ pids }: System): number {

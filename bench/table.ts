@@ -1,5 +1,5 @@
 import { percentile } from "./load/run.ts";
-import type { Workload } from "./workloads.ts";
+import { titleOf, type Workload } from "./workloads.ts";
 
 export interface Round {
   readonly perSecond: number;
@@ -26,7 +26,7 @@ export function tableOf(results: readonly Result[]): string {
     const beside = (what: keyof Round) =>
       first === rounds ? "" : `${digits(median(rounds.map((round, at) => round[what] / (first[at]?.[what] ?? 0))))} ×`;
     return [
-      workload.map(({ operation }) => operation).join(", while others "),
+      titleOf(workload),
       workload.map(({ clients }) => clients).join(" + "),
       system.name,
       digits(reached("perSecond")),

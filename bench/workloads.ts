@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { run } from "./load/run.ts";
+import { type Load, run } from "./load/run.ts";
 import type { Request, System } from "./systems/system.ts";
 
 /** Clients that do one thing, beside others that do another: the first are what is measured. */
@@ -28,6 +28,20 @@ type Operation =
 
 /** Makes the next request of each operation; undefined where the system has no such thing. */
 export type Operations = Readonly<Record<Operation, (() => Request) | undefined>>;
+
+export type Clients = Pick<Load, "clients" | "request">;
+
+/** Without those whose operation the system does not have. */
+export function clientsOf(workload: Workload, operations: Operations): readonly Clients[] {
+  return workload.flatMap(({ operation, clients }) => {
+    const request = operations[operation];
+    return request === undefined ? [] : [{ clients, request }];
+  });
+}
+
+export function titleOf(workload: Workload): string {
+  return workload.map(({ operation }) => operation).join(", while others ");
+}
 
 const smallBytes = 1024;
 const largeBytes = 16 * 1024 * 1024;

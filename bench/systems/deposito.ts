@@ -40,9 +40,12 @@ export async function startNodes(checkout: string, processes: Processes, speaksS
   return { api, s3, clientId: client["clientId"] ?? "", secret: client["secret"] ?? "" };
 }
 
-/** As the library asks, and with it the commands and the console: each change counts once. */
 export async function startDeposito(name: string, checkout: string, processes: Processes): Promise<System> {
-  const { api, clientId, secret } = await startNodes(checkout, processes, false);
+  return systemOf(name, await startNodes(checkout, processes, false), processes);
+}
+
+/** As the library asks, and with it the commands and the console: each change counts once. */
+export function systemOf(name: string, { api, clientId, secret }: Started, processes: Processes): System {
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
   const changing = () => ({ authorization, "idempotency-key": `"${randomUUID()}"` });
   return {

@@ -1,0 +1,82 @@
+/**
+ * `node bench/long-turns.ts [--files 200000]`: the longest turn of any event loop of three nodes, in each workload of the benchmark, and
+ * while many small files are deposited and deleted. A turn as long as the election timeout would cost a leader its place.
+ */
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { DepositoClient } from "../client/index.ts";
+import { readOptions, wholeNumber } from "../scripts/options.ts";
+import { run } from "./load/run.ts";
+import type { Turn } from "./long-turns-child.ts";
+import { startNodes, systemOf } from "./systems/deposito.ts";
+import { Processes } from "./systems/processes.ts";
+import { clientsOf, operationsOf, titleOf, workloads } from "./workloads.ts";
+
+const usage = "node bench/long-turns.ts [--files COUNT]\n";
+const { values } = readOptions(usage, { options: { files: { type: "string" } } });
+const count = wholeNumber(usage, "files", values.files, { from: 1 }) ?? 200_000;
+const seconds = 5;
+/** Nodes delete the replicas of removed files, and give their segments back, within this time. */
+const cleansUpMs = 30_000;
+const answersWithinMs = 1000;
+
+const folder = mkdtempSync(join(tmpdir(), "deposito-turns-"));
+const processes = new Processes(join(folder, "nodes"));
+process.on("exit", () => {
+  processes.kill();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
+});
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
+process.env["DEPOSITO_BENCH_TURNS"] = folder;
+process.env["NODE_OPTIONS"] = `--import ${import.meta.resolve("./long-turns-child.ts")}`;
+const nodes = await startNodes(join(import.meta.dirname, ".."), processes, false);
+const operations = await operationsOf(systemOf("deposito", nodes, processes));
+await longestTurn(); // that of the start
+
+process.stdout.write("| | processor time | by the clock |\n| --- | --- | --- |\n");
+for (const workload of workloads)
+  await measure(`${titleOf(workload)}, ${workload.map(({ clients }) => clients).join(" + ")} at a time`, () =>
+    Promise.all(clientsOf(workload, operations).map((each) => run({ urls: nodes.api, seconds, ...each }))),
+  );
+const client = new DepositoClient({ endpoints: nodes.api, clientId: nodes.clientId, secret: nodes.secret });
+await measure(`${count} files are deposited`, () =>
+  succeed(client.putMany(files().map(({ name }) => ({ name, source: randomBytes(1024) })))),
+);
+await measure("they are deleted", async () => {
+  await succeed(client.removeMany(files()));
+  await delay(cleansUpMs);
+});
+process.exit();
+
+function* files(): Generator<{ readonly name: string }> {
+  for (let at = 0; at < count; at++) yield { name: `many/${Math.floor(at / 100)}/${at}` };
+}
+
+/** @throws the first failure */
+async function succeed(results: AsyncIterable<{ readonly name: string; readonly error?: unknown }>): Promise<void> {
+  for await (const { name, error } of results) if (error !== undefined) throw new Error(name, { cause: error });
+}
+
+async function measure(title: string, work: () => Promise<unknown>): Promise<void> {
+  await work();
+  const { workedMs, lastedMs } = await longestTurn();
+  process.stdout.write(`| ${title} | ${Math.round(workedMs)} ms | ${Math.round(lastedMs)} ms |\n`);
+}
+
+/** Of all nodes, since they were last asked. */
+async function longestTurn(): Promise<Turn> {
+  for (const pid of processes.pids) process.kill(pid, "SIGUSR2");
+  await delay(answersWithinMs);
+  const turns = processes.pids.map((pid) => {
+    const path = join(folder, `${pid}.json`);
+    const turn = JSON.parse(readFileSync(path, "utf8")) as Turn;
+    rmSync(path);
+    return turn;
+  });
+  const longest = (what: keyof Turn) => Math.max(...turns.map((turn) => turn[what]));
+  return { workedMs: longest("workedMs"), lastedMs: longest("lastedMs") };
+}
