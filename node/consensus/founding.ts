@@ -147,7 +147,7 @@ export function howToAdd({ id, peer }: Pick<MemberFacts, "id" | "peer">): string
   return `add this node with POST /v1/cluster/nodes ${JSON.stringify({ id, peer })} on a node of the group`;
 }
 
-/** Why there is no answer, while a seed gives none. @throws when it refuses this node, because it knows another incarnation of it. */
+/** Why there is no answer, while a seed gives none. @throws {DepositoError} `config-invalid`: it has another secret, or is another node. */
 async function askHello(
   { hello }: FoundingOptions,
   seed: { readonly id: NodeId; readonly peer: Address },
@@ -160,6 +160,8 @@ async function askHello(
       `${addressText(seed.peer)} is configured as ${seed.id}, but ${answer.self.id} answers there`,
     );
   } catch (error) {
+    // A node that ends as no member counts as removed, and is not started again.
+    if (hasCode(error, "not-a-member")) throw new DepositoError("config-invalid", error.message, { cause: error });
     if (!hasCode(error, "peer-unreachable") && !hasCode(error, "peer-refused")) throw error;
     return error;
   }

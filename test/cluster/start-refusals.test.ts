@@ -121,6 +121,13 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     });
   }
 
+  test("another cluster secret at the first start: not the code of a removed node, which is never started again", async (t) => {
+    const seed = (await startCluster(t, { nodes: 1, config: { defaultReplicas: 1 } })).node("n1").node;
+    const folder = temporaryFolder(t);
+    const configFile = writeConfig(folder, [seed, ...(await nodesIn(folder, 2)).slice(1)], secrets);
+    assertClear(await refusalOf(t, { id: "n2", configFile, environment: {} }), "is the cluster secret the same");
+  });
+
   test("SIGTERM while it waits for the other seeds: it ends with 0, and can be started again", async (t) => {
     const folder = temporaryFolder(t);
     const nodes = await nodesIn(folder, 3);
