@@ -13,7 +13,7 @@ export interface ReadinessOptions extends GroupHealthOptions {
 
 const retryMs = 1000;
 const lookEveryMs = 1000;
-/** So long a leader may be unknown, as during an election, before clients are better served elsewhere. */
+/** So long a leader may be unknown or out of reach, as during an election, before clients are better served elsewhere. */
 const patienceMs = 5000;
 
 /**
@@ -25,7 +25,7 @@ export class Readiness {
   readonly #health: GroupHealth;
   readonly #caughtUp = Promise.withResolvers<void>();
   #hasCaughtUp = false;
-  /** When a leader was last known. */
+  /** When a leader was last known and within reach. */
   #ledMs: number;
 
   constructor(options: ReadinessOptions) {
@@ -79,18 +79,25 @@ export class Readiness {
   }
 
   #look(): void {
-    if (this.#options.raft().leader !== undefined) this.#ledMs = this.#options.clock.monotonicMs();
+    if (this.#reachesLeader) this.#ledMs = this.#options.clock.monotonicMs();
+  }
+
+  /** Heartbeats come on the leader's connection, and requests leave on this node's own, which alone may be refused. */
+  get #reachesLeader(): boolean {
+    const { raft, heard } = this.#options;
+    const { leader } = raft();
+    return leader !== undefined && heard(leader)?.alive === true;
   }
 
   get #isCutOff(): boolean {
-    const { clock, raft } = this.#options;
-    return raft().leader === undefined && clock.monotonicMs() - this.#ledMs >= patienceMs;
+    return !this.#reachesLeader && this.#options.clock.monotonicMs() - this.#ledMs >= patienceMs;
   }
 
   #whyBehind(): string {
     const { raft, hasMajority } = this.#options;
     const { leader } = raft();
     if (leader === undefined) return "no leader is known";
-    return hasMajority() ? `catching up with ${leader}` : "too few other nodes are connected";
+    if (!hasMajority()) return "too few other nodes are connected";
+    return this.#reachesLeader ? `catching up with ${leader}` : `the leader ${leader} cannot be reached`;
   }
 }

@@ -13,7 +13,7 @@ const at = { index: logIndex(1), term: term(1) };
 
 /** A node that has a majority; `known` may change. */
 function readinessOf(
-  known: { leader?: NodeId | undefined; isCompared?: boolean },
+  known: { leader?: NodeId | undefined; isCompared?: boolean; isReached?: boolean },
   clock: ManualClock,
   stop: AbortSignal,
 ) {
@@ -26,7 +26,11 @@ function readinessOf(
     hasMajority: () => true,
     isInstalling: () => false,
     refusal: () => undefined,
-    heard: (node) => ({ status: nodeStatus(node, known), lastSeenWallMs: 0, alive: true }),
+    heard: (node) => ({
+      status: nodeStatus(node, known),
+      lastSeenWallMs: 0,
+      alive: node === n1 || known.isReached !== false,
+    }),
     raft: () => ({
       role: "follower",
       term: at.term,
@@ -55,6 +59,22 @@ test("Readiness: a node that has caught up and is then cut off is not ready afte
   clock.advance(3000);
   assert.deepEqual(readiness.reasons, ["no leader is known"]);
   known.leader = n2;
+  assert.deepEqual(readiness.reasons, []);
+  stop.abort();
+});
+
+test("Readiness: a node that hears its leader, and cannot reach it, is not ready after some seconds", async () => {
+  const clock = new ManualClock();
+  const stop = new AbortController();
+  const known = { leader: n2, isReached: true };
+  const readiness = readinessOf(known, clock, stop.signal);
+  await readiness.reach();
+  known.isReached = false;
+  clock.advance(3000);
+  assert.deepEqual(readiness.reasons, [], "the stream may be dialed anew");
+  clock.advance(3000);
+  assert.deepEqual(readiness.reasons, ["the leader n2 cannot be reached"]);
+  known.isReached = true;
   assert.deepEqual(readiness.reasons, []);
   stop.abort();
 });
