@@ -115,6 +115,16 @@ describe("Local holder: the low-water mark", () => {
     await (await target.openSink(newBlobId(), 6 * MiB)).abort();
   });
 
+  test("an upload of unknown size leaves the room that was set aside for another", async () => {
+    const target = holder({ freeBytes: () => 103 * MiB });
+    const known = await target.openSink(newBlobId(), 2 * MiB);
+    const unknown = await target.openSink(newBlobId(), undefined);
+    await unknown.write([Buffer.alloc(MiB)]);
+    await rejectsWith("not-enough-space", unknown.write([Buffer.alloc(1)]));
+    await known.write([Buffer.alloc(2 * MiB)]);
+    await Promise.all([known.abort(), unknown.abort()]);
+  });
+
   test("an upload of unknown size ends when it is reached, even before the disk is measured again", async () => {
     let freeBytes = 102 * MiB;
     const target = holder({ freeBytes: () => freeBytes });

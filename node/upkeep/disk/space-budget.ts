@@ -50,7 +50,9 @@ export class SpaceBudget {
     };
     return {
       take: (bytes) => {
-        if (this.#roomBytes() < bytes)
+        // What was not announced must leave the room that is set aside for others.
+        const othersBytes = bytes > leftBytes ? this.#reservedBytes - leftBytes : 0;
+        if (this.#roomBytes() - othersBytes < bytes)
           throw new DepositoError("not-enough-space", `the low-water mark of ${this.#options.minFreeBytes} is reached`);
         this.#takenSinceMeasured += bytes;
         giveBack(bytes);
