@@ -38,7 +38,10 @@ test("Level: it rises once all have been up for ten times as long as a node may 
   const heard = (node: NodeId) => ({ ...all(node), alive: node === n1.id || isUp });
   const watch = new LevelWatch({ graceMs: 30_000, clock, heard });
   const after = (ms: number) => {
-    clock.advance(ms);
+    for (let leftMs = ms; leftMs > 0; leftMs -= 1000) {
+      clock.advance(Math.min(leftMs, 1000));
+      watch.look([n1, n2]);
+    }
     return watch.look([n1, n2]);
   };
   assert.deepEqual([after(0), after(299_000)], [undefined, undefined]);
@@ -46,4 +49,12 @@ test("Level: it rises once all have been up for ten times as long as a node may 
   assert.equal(after(1_000), undefined);
   isUp = true;
   assert.deepEqual([after(1_000), after(299_999), after(1)], [undefined, undefined, currentLevel]);
+});
+
+test("Level: the time for which this node was paused does not count, since it has seen no other then", () => {
+  const clock = new ManualClock();
+  const watch = new LevelWatch({ graceMs: 30_000, clock, heard: telling({ n1: currentLevel, n2: currentLevel }) });
+  watch.look([n1, n2]);
+  clock.advance(300_000);
+  assert.equal(watch.look([n1, n2]), undefined);
 });

@@ -23,6 +23,8 @@ export function levelForAll(
 
 /** So many times as long as a node may be silent before it is away. */
 const wellForGraces = 10;
+/** With more time between two looks this node was paused itself, and does not know how the others were. */
+const pausedMs = 10_000;
 
 /**
  * When the leader raises the group's level by itself: once every node has been up for a while, with a release that can follow. There is
@@ -32,6 +34,7 @@ const wellForGraces = 10;
 export class LevelWatch {
   readonly #options: { readonly graceMs: number; readonly clock: Clock; readonly heard: Gossip["of"] };
   #well: { readonly level: number; readonly sinceMs: number } | undefined;
+  #lookedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: { readonly graceMs: number; readonly clock: Clock; readonly heard: Gossip["of"] }) {
     this.#options = options;
@@ -41,6 +44,8 @@ export class LevelWatch {
   look(members: readonly Pick<MemberRecord, "id" | "state">[]): number | undefined {
     const { graceMs, clock, heard } = this.#options;
     const nowMs = clock.monotonicMs();
+    if (nowMs - this.#lookedMs > pausedMs) this.#well = undefined;
+    this.#lookedMs = nowMs;
     const isWell = members.every(({ id, state }) => state === "lost" || heard(id)?.alive === true);
     const level = isWell ? levelForAll(members, heard) : undefined;
     if (level !== this.#well?.level) this.#well = level === undefined ? undefined : { level, sinceMs: nowMs };
