@@ -10,12 +10,12 @@ test("Spare time of a node: little of it right after the start and beside client
   const clock = new ManualClock();
   const clients = new ClientTraffic(clock);
   /** How many pieces are done in a second. */
-  const inASecond = async (each: () => void = () => undefined) => {
+  const inASecond = async (each: () => void = () => undefined, pace = clients.spareTime) => {
     const stopping = new AbortController();
     let pieces = 0;
     const working = (async () => {
       for (;;)
-        await clients.spareTime.piece(stopping.signal, async () => {
+        await pace.piece(stopping.signal, async () => {
           pieces += 1;
           clock.advance(pieceMs);
         });
@@ -34,6 +34,8 @@ test("Spare time of a node: little of it right after the start and beside client
   const starting = await inASecond();
   clock.advance(60_000);
   const quiet = await inASecond();
+  const unhurried = await inASecond(undefined, clients.unhurriedTime);
+  assert.ok(unhurried <= 15, `${unhurried} of a comparison of the disk, though clients want nothing`);
   const beside = await clients.during(() => inASecond());
   assert.ok(starting <= 15 && beside <= 15, `${starting} right after the start, ${beside} beside clients`);
   clock.advance(1000);
