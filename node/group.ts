@@ -53,7 +53,7 @@ export async function joinGroup(
     ownStart: new OwnStart(directory.starts, () => directory.countStart()),
     stores,
     send: (to, frame) => !late.isForeign && streams.send(to, frame),
-    isBacklogged: (to) => streams.queuedBytes(to) > 0,
+    queuedBytes: (to) => streams.queuedBytes(to),
     peers,
     heard: (node) => gossip.of(node),
     isAsConfigured: (node) => members.isAsConfigured(node),

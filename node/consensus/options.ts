@@ -29,8 +29,8 @@ export interface ReplicatedCatalogOptions {
     readonly catalog: CatalogStore;
   };
   readonly send: (to: NodeId, frame: PeerFrame) => void;
-  /** Whether frames wait for the link to that node. */
-  readonly isBacklogged: (to: NodeId) => boolean;
+  /** Bytes of frames that wait for the link to that node. */
+  readonly queuedBytes: (to: NodeId) => number;
   readonly peers: Pick<PeerClient, "snapshotChunk">;
   /** A node's last status. */
   readonly heard: Gossip["of"];

@@ -17,8 +17,8 @@ export interface ProposerOptions {
   readonly applied: () => LogIndex;
   /** Sends encoded proposals to the leader, at most `maxSubmitBytes` of them or a single one; may lose them. */
   readonly submit: (proposals: readonly Uint8Array[]) => void;
-  /** Whether some of what was submitted still waits for its link. */
-  readonly isBacklogged: () => boolean;
+  /** Bytes that still wait for the link to the leader; they leave in the order in which they were submitted. */
+  readonly queuedBytes: () => number;
 }
 
 interface Pending {
@@ -36,6 +36,8 @@ interface Pending {
   /** When it is submitted again, and the wait after that. */
   dueMs: number;
   waitMs: number;
+  /** The bytes of all that was submitted up to its last copy. */
+  throughBytes: number;
 }
 
 /**
@@ -58,6 +60,7 @@ export class Proposer {
   readonly #options: ProposerOptions;
   readonly #pending = new Map<CommandId, Pending>();
   #pendingBytes = 0;
+  #submittedBytes = 0;
   #gathered: Pending[] = [];
   #cancelResubmit: (() => void) | undefined;
   #cancelDeadline: (() => void) | undefined;
@@ -102,6 +105,7 @@ export class Proposer {
       deadlineMs: nowMs + timeoutMs,
       dueMs: nowMs + resubmitMs,
       waitMs: resubmitMs,
+      throughBytes: 0,
     };
     this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#giveUpDue());
     this.#add(pending);
@@ -127,7 +131,7 @@ export class Proposer {
   resubmit(): void {
     const all = this.#wanted([...this.#pending.values()]);
     for (const pending of all) this.#wait(pending, resubmitMs);
-    this.#submit(all.map(({ bytes }) => bytes));
+    this.#submit(all);
   }
 
   /** Gives up all that waits, and refuses whatever comes. */
@@ -159,7 +163,7 @@ export class Proposer {
       // After a pause, the process learns only in this turn of the event loop that clients have left.
       const proposals = this.#wanted(this.#gathered);
       this.#gathered = [];
-      if (!this.#stopped) this.#submit(proposals.map(({ bytes }) => bytes));
+      if (!this.#stopped) this.#submit(proposals);
     });
   }
 
@@ -176,15 +180,18 @@ export class Proposer {
   }
 
   #resubmitDue(): void {
-    const { clock } = this.#options;
+    const { clock, queuedBytes } = this.#options;
     this.#cancelResubmit = undefined;
     if (this.#pending.size === 0) return;
     const nowMs = clock.monotonicMs();
-    // What has not left is not lost, and a second copy would only make a slow link slower.
-    const sent = this.#options.isBacklogged() ? [] : [...this.#pending.values()];
-    const due = this.#wanted(sent.filter(({ dueMs }) => dueMs <= nowMs));
+    const all = [...this.#pending.values()];
+    const leftBytes = this.#submittedBytes - queuedBytes();
+    // What has not left is not lost, so its wait begins at the next look at the earliest.
+    for (const pending of all)
+      if (pending.throughBytes > leftBytes) pending.dueMs = nowMs + resubmitMs + pending.waitMs;
+    const due = this.#wanted(all.filter(({ dueMs }) => dueMs <= nowMs));
     for (const pending of due) this.#wait(pending, 2 * pending.waitMs);
-    this.#submit(due.map(({ bytes }) => bytes));
+    this.#submit(due);
     this.#cancelResubmit = clock.after(resubmitMs, () => this.#resubmitDue());
   }
 
@@ -194,10 +201,13 @@ export class Proposer {
   }
 
   /** Sends many at a time, but not more bytes than fit into one frame. */
-  #submit(proposals: readonly Uint8Array[]): void {
+  #submit(proposals: readonly Pending[]): void {
     let part: Uint8Array[] = [];
     let partBytes = 0;
-    for (const bytes of proposals) {
+    for (const pending of proposals) {
+      const { bytes } = pending;
+      this.#submittedBytes += bytes.length;
+      pending.throughBytes = this.#submittedBytes;
       if (part.length > 0 && partBytes + bytes.length > maxSubmitBytes) {
         this.#options.submit(part);
         part = [];

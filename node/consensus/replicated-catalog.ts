@@ -150,9 +150,9 @@ export class ReplicatedCatalog implements Replication {
       applied: () => this.applied,
       timeoutMs: tuning.quorumTimeoutMs,
       submit: (proposals) => this.#submit(proposals),
-      isBacklogged: () => {
+      queuedBytes: () => {
         const { leader } = this.#leadership;
-        return leader !== undefined && options.isBacklogged(leader);
+        return leader === undefined ? 0 : options.queuedBytes(leader);
       },
       ask: (position) => this.#driver.step({ type: "read", position }),
     });

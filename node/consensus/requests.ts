@@ -18,8 +18,8 @@ export interface RequestsOptions {
   readonly applied: () => LogIndex;
   /** Sends proposals to the leader, if there is one; may lose them. */
   readonly submit: (proposals: readonly Uint8Array[]) => void;
-  /** Whether some of them still wait for the link to the leader. */
-  readonly isBacklogged: () => boolean;
+  /** Bytes that still wait for the link to the leader. */
+  readonly queuedBytes: () => number;
   /** Starts a read in the core. */
   readonly ask: (position: number) => void;
 }

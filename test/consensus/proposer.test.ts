@@ -18,7 +18,7 @@ function command(label = "a client"): Command {
 function build(options: { readonly maxPendingBytes?: number } = {}) {
   const clock = new ManualClock();
   const submitted: (readonly Uint8Array[])[] = [];
-  const state = { applied: logIndex(5), isBacklogged: false };
+  const state = { applied: logIndex(5), queuedBytes: 0 };
   const proposer = new Proposer({
     clock,
     chance: systemChance,
@@ -26,7 +26,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
     maxPendingBytes: options.maxPendingBytes ?? 1 << 20,
     applied: () => state.applied,
     submit: (proposals) => submitted.push(proposals),
-    isBacklogged: () => state.isBacklogged,
+    queuedBytes: () => state.queuedBytes,
   });
   const ids = () => submitted.map((proposals) => proposals.map((bytes) => decodeProposal(bytes).id));
   return { clock, submitted, proposer, state, ids };
@@ -64,16 +64,32 @@ describe("proposer", () => {
 
   test("it is not submitted again while a slow link still has to take it", async () => {
     const { clock, proposer, state, ids } = build();
-    state.isBacklogged = true;
+    state.queuedBytes = 1;
     const outcome = proposer.propose(command());
     await turn();
-    clock.advance(3000);
+    clock.advance(2000);
     assert.equal(ids().length, 1);
-    state.isBacklogged = false;
+    state.queuedBytes = 0;
+    clock.advance(1000);
+    assert.equal(ids().length, 1, "it may have left a moment ago");
     clock.advance(1000);
     assert.equal(ids().length, 2);
     for (const id of ids().flat()) proposer.applied(id, done);
     await outcome;
+  });
+
+  test("one that has left is submitted again, though later ones keep the link busy", async () => {
+    const { clock, proposer, state, ids, submitted } = build();
+    const outcomes = [proposer.propose(command())];
+    await turn();
+    outcomes.push(proposer.propose(command()));
+    await turn();
+    state.queuedBytes = submitted.flat().at(-1)?.length ?? 0;
+    clock.advance(1000);
+    const [lost, waiting, again] = ids();
+    assert.deepEqual(again, lost);
+    for (const id of [lost, waiting].flatMap((some) => some ?? [])) proposer.applied(id, done);
+    await Promise.all(outcomes);
   });
 
   test("without a word it is submitted again under the same id, after 1 s, then after 2 s more", async () => {

@@ -208,7 +208,7 @@ export class ReplicationGroup {
       ownStart: new OwnStart(directory.starts, () => directory.countStart()),
       stores,
       send: (to, frame) => this.#send(id, to, frame),
-      isBacklogged: () => false,
+      queuedBytes: () => 0,
       peers,
       heard,
       isAsConfigured: (node) => this.isAsConfigured(node),
