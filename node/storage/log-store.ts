@@ -128,13 +128,10 @@ export class LogStoreOnDisk implements LogStore {
     const base = this.#base;
     const last = this.#last;
     if (from <= base.index || from > last.index) return [];
-    const level = this.#level;
     try {
       // From the entry before, so that the chain hash of the first one is verified too.
-      return await readChain(level, { base, last, from, maxBytes });
+      return await readChain(this.#level, { base, last, from, maxBytes });
     } catch (error) {
-      // The log was reset meanwhile.
-      if (level !== this.#level) return [];
       if (error instanceof LevelClosedError)
         throw new DepositoError("storage-failed", "the log is closed", { cause: error });
       throw this.#place.failStop.fail(damaged, error);

@@ -120,7 +120,7 @@ export interface LogStore {
   read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]>;
   /** Removes entries up to `through`, the new base, whose effects are durable in the catalog. */
   trim(through: LogPosition): Promise<void>;
-  /** Removes all entries and continues after `base`, because a snapshot covers everything before. */
+  /** Removes all entries and continues after `base`, because a snapshot covers everything before. Not beside a read. */
   reset(base: LogPosition): Promise<void>;
   /**
    * Notes that peers have restored the lost entries (`recovered.lostPromises`), so that the next start need not doubt

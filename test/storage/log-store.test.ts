@@ -170,7 +170,7 @@ onEachDisk((newPlace) => {
     });
   });
 
-  test("log: reads beside appends, truncations, trims and resets give whole, connected pieces or nothing", async () => {
+  test("log: reads beside appends, truncations and trims give whole, connected pieces or nothing", async () => {
     const { path, disk } = await newPlace();
     const { log, directory } = await use({ path, disk, tuning: { logWriteBufferBytes: 64 * 1024 } });
     let stop = false;
@@ -191,12 +191,6 @@ onEachDisk((newPlace) => {
     let last = 1;
     for (let term = 1; term <= 30; term += 1) {
       const from = Math.max(2, last - 5);
-      if (term % 10 === 0) {
-        await log.reset(position(last, term - 1));
-        await log.persist({ hardState: vote(term), append: entries(last + 1, last + 12, term) });
-        last += 12;
-        continue;
-      }
       const base = log.recovered.base.index;
       const first = from > base && term % 10 > 1 ? from : last + 1;
       await log.persist({ hardState: vote(term), append: entries(first, last + 12, term) });
