@@ -26,6 +26,8 @@ export class Progress {
   #lastAppendRound = Number.NEGATIVE_INFINITY;
   #load: { readonly from: LogIndex; readonly askedMs: number } | undefined;
   readonly #maxInflight: number;
+  /** How many appends may be under way: one after a loss, and one more for each that is acknowledged (as TCP's slow start). */
+  #window: number;
   readonly catchUp = new CatchUp();
   /** When the follower was last heard. */
   heardMs = Number.NEGATIVE_INFINITY;
@@ -41,6 +43,7 @@ export class Progress {
   constructor(options: { readonly nextIndex: number; readonly maxInflight: number }) {
     this.#nextIndex = logIndex(options.nextIndex);
     this.#maxInflight = options.maxInflight;
+    this.#window = options.maxInflight;
   }
 
   get state(): ProgressState {
@@ -64,7 +67,7 @@ export class Progress {
 
   /** Whether no more entries may be under way; an empty append still may. */
   get isWindowFull(): boolean {
-    return this.#state === "probe" ? this.#probing : this.#inflight.length >= this.#maxInflight;
+    return this.#state === "probe" ? this.#probing : this.#inflight.length >= this.#window;
   }
 
   /** Whether an append may leave now; `lastIndex` is the leader's. */
@@ -74,7 +77,7 @@ export class Progress {
       case "probe":
         return this.nudge || !this.#probing;
       case "replicate":
-        return this.nudge || (this.#nextIndex <= lastIndex && this.#inflight.length < this.#maxInflight);
+        return this.nudge || (this.#nextIndex <= lastIndex && this.#inflight.length < this.#window);
       case "snapshot":
         return false;
     }
@@ -99,6 +102,7 @@ export class Progress {
     this.#nextIndex = logIndex(Math.max(this.#nextIndex, this.#matchIndex + 1));
     const acknowledged = this.#inflight.findLastIndex((last) => last <= index);
     this.#inflight.splice(0, acknowledged + 1);
+    this.#window = Math.min(this.#window + acknowledged + 1, this.#maxInflight);
     const knowsWhere = this.#state === "probe" || (this.#state === "snapshot" && this.#matchIndex >= base);
     if (knowsWhere) this.#enter("replicate", logIndex(this.#matchIndex + 1));
     return news;
@@ -118,6 +122,8 @@ export class Progress {
     }
     if (this.#state === "replicate") {
       if (previousIndex <= this.#matchIndex) return false;
+      // The rest of the window may still wait for a slow link, and each of its answers could send another one.
+      this.#window = 1;
       this.#enter("probe", logIndex(this.#matchIndex + 1));
       return true;
     }

@@ -103,3 +103,20 @@ function take<T>(from: T[], place: number, fate: string): T[] {
   const taken = fate === "doubled" ? from.slice(at, at + 1) : from.splice(Math.max(at, 0), 1);
   return fate === "lost" ? [] : taken;
 }
+
+test("Progress: after a loss the window opens by one with each answer, so late answers do not send it again and again", () => {
+  const pair = new Pair(0, 0);
+  pair.hear({ rejected: lastIndex, end: 0 });
+  const sentAfter = (answer: Answer) => {
+    pair.hear(answer);
+    pair.send();
+    return pair.appends.splice(0).length;
+  };
+  assert.equal(sentAfter({ matched: 0 }), maxInflight);
+  assert.equal(sentAfter({ rejected: 3, end: 0 }), 1);
+  assert.equal(sentAfter({ matched: 0 }), 1);
+  assert.deepEqual(
+    [3, 6, 9].map((matched) => sentAfter({ matched })),
+    [2, 2, 1],
+  );
+});
