@@ -102,7 +102,7 @@ async function tryPull(pull: SnapshotPull, draft: CatalogDraft, source: NodeId):
   } catch (error) {
     transfer.failed();
     const isOfSource = hasOneOf(error, ["peer-unreachable", "peer-refused", "no-catalog", "not-a-member"]);
-    if (!isOfSource && !hasOneOf(error, ["catalog-damaged", "not-enough-space"])) throw error;
+    if (!isOfSource && !hasOneOf(error, ["catalog-damaged", "not-enough-space", "storage-unreadable"])) throw error;
     if (!isOfSource) await draft.discard();
     pull.onRefusal?.(source, error);
     pull.logger.warn({ source, error: error.message }, "snapshot transfer failed, trying again");

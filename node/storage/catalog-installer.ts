@@ -4,6 +4,7 @@ import { type AppliedOf, openCatalog } from "./catalog-files.ts";
 import { batchOf } from "./catalog-rows.ts";
 import { type CatalogStoreOnDisk, VerifiedReader } from "./catalog-store.ts";
 import { syncDirectory } from "./directories.ts";
+import { unmeasured } from "./disk-errors.ts";
 import { createLevel } from "./level.ts";
 import { installLevelOptions, type Place } from "./place.ts";
 import type { CatalogInstaller } from "./types.ts";
@@ -68,7 +69,7 @@ const checkEveryBytes = 8 << 20;
 const spareBytes = 48 << 20;
 
 async function requireSpareRoom({ disk, layout }: Place): Promise<void> {
-  const { freeBytes } = await disk.room(layout.root);
+  const { freeBytes } = await disk.room(layout.root).catch((error: unknown) => unmeasured(layout.root, error));
   if (freeBytes >= spareBytes) return;
   throw new DepositoError(
     "not-enough-space",

@@ -30,6 +30,11 @@ export function readFailure(what: string, cause: unknown, damaged: ErrorCode): E
     : new DepositoError("storage-unreadable", `${what} cannot be read now: ${reasonOf(cause)}`, { cause });
 }
 
+/** @throws {DepositoError} `storage-unreadable`, for a disk that does not tell its room now */
+export function unmeasured(path: string, cause: unknown): never {
+  throw readFailure(`the room in ${path}`, cause, "storage-unreadable");
+}
+
 /** The beginning of the message of a node that cannot start. */
 export function unreadableAtStart(path: string): string {
   return (

@@ -4,6 +4,7 @@ import { type AppliedOf, openCatalog, type UsableCatalog } from "./catalog-files
 import { type CatalogSwitch, installGeneration } from "./catalog-installer.ts";
 import type { CatalogStoreOnDisk } from "./catalog-store.ts";
 import { namesIn } from "./directories.ts";
+import { unmeasured } from "./disk-errors.ts";
 import type { HardStateFile } from "./hard-state-file.ts";
 import { meaningOf } from "./layout.ts";
 import { openLog } from "./log-recovery.ts";
@@ -80,7 +81,7 @@ async function roomOf({ disk, layout }: Place, generation: number): Promise<Cata
   const [catalogBytes, { freeBytes }] = await Promise.all([
     disk.levelBytes(layout.catalog(generation)),
     disk.room(layout.root),
-  ]);
+  ]).catch((error: unknown) => unmeasured(layout.root, error));
   return { catalogBytes, freeBytes };
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { hasCode } from "../../node/base/errors.ts";
+import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import type { LogIndex, NodeId } from "../../node/base/ids.ts";
 import { readMeta } from "../../node/catalog/apply.ts";
 import { readClient } from "../../node/catalog/tables.ts";
@@ -121,6 +121,20 @@ describe("replicated catalog: snapshots", () => {
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.notEqual(behind.replicated, former);
     await register(behind);
+  });
+
+  test("a disk that does not show its room for a moment ends no node", async (t) => {
+    const group = await ReplicationGroup.start(t, 3, short, patient);
+    const { leader, behind } = await leaveOneBehind(group, 40);
+    const { fatal } = behind;
+    let asked = 0;
+    group.fitsTwice = () => {
+      if (asked++ === 0) throw new DepositoError("storage-unreadable", "the room cannot be read now");
+      return true;
+    };
+    group.mend(behind.id);
+    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    assert.deepEqual([asked, fatal], [2, []]);
   });
 
   test("two nodes are behind at once, and both catch up while changes go on", async (t) => {

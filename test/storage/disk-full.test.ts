@@ -135,6 +135,14 @@ test("full disk: a catalog that is given up makes room at the next start, which 
   });
 });
 
+test("full disk: room for a newer catalog that cannot be measured now is a disk's refusal, not a bug", async () => {
+  const refused = Object.assign(new Error("EACCES"), { code: "EACCES" });
+  const disk = { ...spyDisk(), levelBytes: () => Promise.reject(refused) };
+  await withStores({ path: await temporaryDirectory(), disk }, ({ installCatalog }) =>
+    assert.rejects(installCatalog(), { code: "storage-unreadable" }),
+  );
+});
+
 /** A disk of its own, of `sizeMiB`, with a data directory and a place for what fills it. */
 async function smallDisk(sizeMiB: number): Promise<{ path: string; filler: string }> {
   const disk = await openSmallDisk(sizeMiB);
