@@ -14,6 +14,8 @@ const files = Math.ceil(minFreeBytes / nameLength);
 const ordersAtOnce = 8;
 /** More entries than a log that is not held has behind its catalog. */
 const keptEntries = 32;
+/** Of its catalog's size a disk has so much free: one that is being installed is not packed, and larger by a third. */
+const freeShare = 0.8;
 const askAgainMs = 25;
 /** A node has opened its LevelDBs by then. */
 const startsWithinMs = 500;
@@ -25,7 +27,7 @@ export function mayOutgrowCatalog({ isHarmed, plan: { tuning, network } }: World
 }
 
 /**
- * One node misses more than the log keeps, and comes back with `minFreeBytes` left: room for a newer catalog in the place of its own, but
+ * One node misses more than the log keeps, and comes back with little left: room for a newer catalog in the place of its own, but
  * not beside it. Resolves to that node, whose disk stays so small.
  */
 export async function outgrowCatalog(
@@ -50,7 +52,8 @@ export async function outgrowCatalog(
   await timeline.pause(startsWithinMs);
   node.crash("power-cut");
   await orderUntilSynced(world, others);
-  node.disk.fill(minFreeBytes);
+  const [catalog = ""] = node.disk.levelsIn(`/${node.id}`, "catalog-");
+  node.disk.fill(Math.max(minFreeBytes, Math.floor(freeShare * node.disk.bytesAt(catalog))));
   node.start();
   world.coverage.count("catalogs outgrown");
   if (random.happens(0.5)) {

@@ -75,4 +75,15 @@ export const regressions: readonly Regression[] = [
   },
   { seed: 7_001_046, durationMs: 4000, why: "the level rises though leadership changes more often than it waits" },
   { seed: 7_001_135, durationMs: 4000, why: "a disk is made small only when no command is on a slow link any more" },
+  {
+    seed: 8_100_035,
+    durationMs: 4000,
+    why: "answers to a window that is still on a slow link do not send further ones",
+  },
+  {
+    seed: 8_100_170,
+    durationMs: 4000,
+    why: "a disk without room for two catalogs has room for one that is not packed",
+  },
+  { seed: 8_100_388, durationMs: 4000, why: "a disk that does not tell its room ends no node as a bug" },
 ];

@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import { invariant } from "../../../node/base/invariant.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk.ts";
-import { DiskContents } from "./disk-contents.ts";
+import { DiskContents, sizeOf } from "./disk-contents.ts";
 import { DiskEvents } from "./disk-events.ts";
 import { ArmedFaults } from "./disk-faults.ts";
 import { type DiskLatency, defaultLatency } from "./disk-latency.ts";
@@ -149,6 +149,12 @@ export class SimulatedDisk {
 
   get usedBytes(): number {
     return this.#machine.platter.usedBytes;
+  }
+
+  /** What lies at `path` takes so much. */
+  bytesAt(path: string): number {
+    const thing = this.#machine.platter.at(path);
+    return thing === undefined ? 0 : sizeOf(thing);
   }
 
   /** Everything takes `times` as long from now on. */
