@@ -4,25 +4,21 @@
  */
 import { addressText, isEveryAddress } from "../base/addresses.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
-import type { CommandId, NodeId } from "../base/ids.ts";
+import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { wasDone } from "../catalog/answers.ts";
 import { clientRange, keyAfter } from "../catalog/keys.ts";
-import { currentLevel, firstLevel, holdsAt } from "../catalog/level.ts";
+import { currentLevel, firstLevel } from "../catalog/level.ts";
 import { stayingMembers } from "../catalog/members.ts";
-import { indexOfCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readRules } from "../catalog/rules.ts";
 import { clientOfRow, readLevel } from "../catalog/tables.ts";
-import type { Address, CatalogReader, CatalogView, Command } from "../catalog/types.ts";
+import type { Address, CatalogReader } from "../catalog/types.ts";
 import type { Hello } from "../peers/calls/hello.ts";
 import { levelForAll } from "../upkeep/leader/group-level.ts";
 import { membershipOf } from "./cluster-status.ts";
 import type { DepotOptions } from "./options.ts";
-import { type AskedOfGroup, onlyCommand } from "./order-once.ts";
+import { type AskedOfGroup, commandsOfMemberChange, type MemberCommand, orderOnce } from "./order-once.ts";
 import type { NodeMembership } from "./types.ts";
-
-type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
 
 const clientsAtOnce = 256;
 
@@ -145,35 +141,16 @@ async function change(
   prepare: () => Promise<MemberCommand>,
 ): Promise<NodeMembership> {
   if (key !== undefined) await replication.barrier();
-  const next = () => nextCommand(replication.catalog, key, [node, ...said]);
-  const command = next() === "done" ? undefined : await prepare();
-  // Another node may have carried the request out meanwhile.
-  const id = next();
-  if (command !== undefined && id !== "done") {
-    const kept = id === undefined ? {} : { keepsAnswer: true as const };
-    const outcome = await replication.propose({ ...command, ...kept, asker: { hasLeft, id } });
+  const commands = key === undefined ? undefined : commandsOfMemberChange(key, [node, ...said]);
+  if (commands?.former(replication.catalog) === undefined) {
+    const outcome = await orderOnce(replication, await prepare(), { hasLeft, commands });
     if (outcome.type === "refused") throw refusalError(outcome);
-    invariant(outcome.type === "done", () => `${command.type} of ${node}: ${outcome.type}`);
+    invariant(outcome.type === "done", () => `${said.join(" ")} of ${node}: ${outcome.type}`);
   }
   const member = replication.members().find(({ id }) => id === node);
   // The membership has ended already, or another request has cancelled the change.
   if (member === undefined) return { node, membership: "removed" };
   return { node, membership: membershipOf(member, replication.configuration()) };
-}
-
-/** The id under which a request is ordered: each refusal has used one up. Undefined: it cannot be known again. */
-function nextCommand(
-  catalog: CatalogView,
-  key: string | undefined,
-  said: readonly unknown[],
-): CommandId | "done" | undefined {
-  if (!holdsAt(readLevel(catalog), "changes of members count once")) return undefined;
-  for (let refusals = 0; ; refusals++) {
-    const id = onlyCommand(key, "member", ...said, refusals);
-    const index = id && indexOfCommand(catalog, id);
-    if (index === undefined) return id;
-    if (wasDone(catalog, index)) return "done";
-  }
 }
 
 async function hello({ peers }: DepotOptions, peer: Address): Promise<Hello> {

@@ -1,13 +1,22 @@
 import { hash } from "node:crypto";
 import type { CommandId } from "../base/ids.ts";
+import { wasDone } from "../catalog/answers.ts";
+import { holdsAt } from "../catalog/level.ts";
+import { indexOfCommand } from "../catalog/recent-commands.ts";
+import { readLevel } from "../catalog/tables.ts";
 import type { Command, Outcome } from "../catalog/types.ts";
 import { uuidFrom } from "../catalog/uuid-bytes.ts";
 import type { Asker, Replication } from "../consensus/types.ts";
+import type { RequestCommands } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
 /** A change of what a client has besides files. */
 type Setting = Extract<Command, { readonly type: "set-rules" | "replace-rules" | "set-publication" }>;
 export type AskedSetting = Partial<Pick<Asked, "hasLeft" | "commands">>;
+export type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
+
+/** What became of a request that may be repeated, and the id under which it is ordered next. */
+type Commands = Pick<RequestCommands, "former" | "next">;
 
 /** An operator's request for a change of the members. */
 export interface AskedOfGroup extends Pick<Asker, "hasLeft"> {
@@ -21,14 +30,31 @@ export function onlyCommand(key: string | undefined, ...said: readonly unknown[]
   return uuidFrom(hash("sha256", JSON.stringify([key, ...said]), "buffer")) as CommandId;
 }
 
+/** The commands of an operator's change of the members, which no client's grant names. Each refusal has used up one id. */
+export function commandsOfMemberChange(key: string, said: readonly unknown[]): Commands {
+  let id: CommandId | undefined;
+  return {
+    former(catalog) {
+      if (!holdsAt(readLevel(catalog), "changes of members count once")) return undefined;
+      for (let refusals = 0; ; refusals++) {
+        id = onlyCommand(key, "member", ...said, refusals);
+        const index = id && indexOfCommand(catalog, id);
+        if (index === undefined) return undefined;
+        if (wasDone(catalog, index)) return { type: "done" };
+      }
+    },
+    next: () => id,
+  };
+}
+
 /**
  * Orders it. Where the request may be repeated it counts once, whatever other requests have set since; one that was refused is decided
  * anew. Call it behind the read barrier. @throws {DepositoError} `precondition-failed`: its key came with something else before
  */
 export async function orderOnce(
   replication: Pick<Replication, "catalog" | "propose">,
-  command: Setting,
-  { hasLeft, commands }: AskedSetting,
+  command: Setting | MemberCommand,
+  { hasLeft, commands }: Pick<Asker, "hasLeft"> & { readonly commands?: Commands | undefined },
 ): Promise<Outcome> {
   const former = commands?.former(replication.catalog);
   if (former !== undefined && former.type !== "refused") return former;
