@@ -144,6 +144,19 @@ test("Tidy: only node/storage/system/ touches files, node/settings-file.ts what 
   );
 });
 
+test("Tidy: only `varyBy` adds to `Vary`, since `beginReply` replaces a field that was set in another way", () => {
+  const other = /["'`]vary["'`]|\bvary\??:|\.vary( \S*=|\()/i;
+  const isComment = /:\d+: (\/\/|\/?\*)/;
+  // The tus library writes its own head, so what `varyBy` has gathered is handed to it.
+  const isHandedOn = /^node\/door\/http\/uploads\/tus\.ts:.*\("Vary", vary\);$/;
+  assert.deepEqual(
+    findings(other, (path) => path.startsWith("node/") && !/^node\/door\/(reply|exchange)\.ts$/.test(path)).filter(
+      (line) => !isComment.test(line) && !isHandedOn.test(line),
+    ),
+    [],
+  );
+});
+
 test("Tidy: no test is left alone or left out", () => {
   const narrowed = /\b(test|it|describe|suite)\.(only|skip|todo)\(/;
   assert.deepEqual(
