@@ -6,8 +6,9 @@ import { type TestContext, test } from "node:test";
 import { silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
 import { AuditLog } from "../../node/door/audit-log.ts";
+import { startS3Nodes } from "../s3/support/open-door.ts";
 import { S3Client } from "../s3/support/s3-client.ts";
-import { DepotCluster, nodeId } from "../support/depot-cluster.ts";
+import { nodeId } from "../support/depot-cluster.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { SteadyClock } from "../support/steady-clock.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
@@ -149,7 +150,7 @@ test("Audit log: names a file that was renamed by both names", async (t) => {
 
 test("Audit log: names objects of S3 like any file, and each that one request deletes", async (t) => {
   const { log, lines } = openLog(t);
-  const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+  const cluster = await startS3Nodes();
   const door = await S3Client.open(cluster, 0, {}, undefined, log);
   await door.ask("PUT", "/photos");
   await door.ask("PUT", "/photos/cat", { body: "a cat" });

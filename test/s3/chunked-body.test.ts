@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sha256Hex } from "../../node/door/s3/canonical-request.ts";
 import { type ChunkedBody, decodeChunks } from "../../node/door/s3/chunked-body.ts";
-import { S3Error } from "../../node/door/s3/errors.ts";
 import { type SigningKey, signChunk, signingKey, signTrailer } from "../../node/door/s3/signature.ts";
+import { refusedWith } from "./support/answers.ts";
 
 const scope = { date: "20261220", region: "us-east-1" };
 const signing: SigningKey = {
@@ -44,10 +44,6 @@ async function decode(
   const read: Uint8Array[] = [];
   for await (const piece of decodeChunks(body)) read.push(piece);
   return { text: Buffer.concat(read).toString(), trailer: Object.fromEntries(trailer) };
-}
-
-function refusedWith(code: string) {
-  return (error: unknown) => error instanceof S3Error && error.code === code;
 }
 
 test("S3 chunks: the bytes come out, however the network cuts them", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 
 const { door } = await openDoor();
@@ -8,8 +9,7 @@ await door.ask("PUT", "/photos");
 
 /** Uploads one part, with conditions where the upload begins, as minio-go has them. Returns how its completion ended. */
 async function uploaded(key: string, headers: Readonly<Record<string, string>>, meanwhile?: string): Promise<number> {
-  const { text } = await door.ask("POST", `/photos/${key}?uploads`, { headers });
-  const id = /<UploadId>([^<]+)/.exec(text)?.[1] ?? "";
+  const id = uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`, { headers }));
   const part = await door.ask("PUT", `/photos/${key}?partNumber=1&uploadId=${id}`, { body: "in parts" });
   if (meanwhile !== undefined) await door.ask("PUT", `/photos/${key}`, { body: meanwhile });
   const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 
 const { door } = await openDoor();
 await door.ask("PUT", "/photos");
 
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");
-const textIn = (xml: string, element: string) => new RegExp(`<${element}>([^<]+)`).exec(xml)?.[1] ?? "";
 
 test("S3: the digests of RFC 9530 are checked, of objects, parts and documents", async () => {
   const tagging = "<Tagging><TagSet/></Tagging>";
-  const { text } = await door.ask("POST", "/photos/film?uploads");
-  const part = `/photos/film?partNumber=1&uploadId=${textIn(text, "UploadId")}`;
+  const id = uploadIdOf(await door.ask("POST", "/photos/film?uploads"));
+  const part = `/photos/film?partNumber=1&uploadId=${id}`;
   for (const field of ["repr-digest", "content-digest"])
     for (const [path, body] of [
       ["/photos/a", "bytes"],
@@ -28,8 +28,8 @@ test("S3: the digests of RFC 9530 are checked, of objects, parts and documents",
 
 test("S3: every checksum that completes an upload is compared, or refused where nothing is there to compare it with", async () => {
   const part = async (headers: Readonly<Record<string, string>>) => {
-    const { text } = await door.ask("POST", "/photos/film?uploads");
-    const upload = `/photos/film?uploadId=${textIn(text, "UploadId")}`;
+    const id = uploadIdOf(await door.ask("POST", "/photos/film?uploads"));
+    const upload = `/photos/film?uploadId=${id}`;
     const { headers: told } = await door.ask("PUT", `${upload}&partNumber=1`, { headers, body: "film" });
     return async (checksum: string, whole: Readonly<Record<string, string>> = {}) => {
       const named = `<PartNumber>1</PartNumber><ETag>${told["etag"]}</ETag>${checksum}`;

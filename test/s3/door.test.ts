@@ -6,23 +6,19 @@ import { test } from "node:test";
 import { crc32 } from "node:zlib";
 import { hiddenMark, parseFileName } from "../../node/catalog/names.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
-import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
+import { someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
+import { elements, uploadIdOf } from "./support/answers.ts";
+import { openDoor } from "./support/open-door.ts";
 import { type Answer, S3Client } from "./support/s3-client.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3, clusterSecret: "the secret of the cluster" });
-const doors = await Promise.all([0, 1, 2].map((at) => S3Client.open(cluster, at)));
+const { cluster, door } = await openDoor(3);
+const doors = [door, await S3Client.open(cluster, 1), await S3Client.open(cluster, 2)] as const;
 assert.equal((await ask("PUT", "/photos")).status, 200);
 
 /** At the first node. */
-function ask(...[method, url, asked]: Parameters<S3Client["ask"]>): Promise<Answer> {
-  const [door] = doors;
-  assert.ok(door);
-  return door.ask(method, url, asked);
-}
-
-function elements(xml: string, name: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g"))].map(([, text]) => text ?? "");
+function ask(...asked: Parameters<S3Client["ask"]>): Promise<Answer> {
+  return door.ask(...asked);
 }
 
 async function newClient() {
@@ -39,8 +35,8 @@ test("S3: an object is the file of the other door, at every node, and the other 
   });
   assert.equal(put.headers.etag, `"${md5("a cat")}"`);
   assert.equal((await cluster.retrieve(1, "photos/2026/cat #1.txt")).toString(), "a cat");
-  for (const door of doors) {
-    const got = await door.ask("GET", "/photos/2026/cat%20%231.txt");
+  for (const each of doors) {
+    const got = await each.ask("GET", "/photos/2026/cat%20%231.txt");
     const { etag, "x-amz-meta-mood": mood, "cache-control": cached, "content-type": type } = got.headers;
     assert.deepEqual([got.status, got.text], [200, "a cat"]);
     assert.deepEqual([etag, mood, cached, type], [`"${md5("a cat")}"`, "content", "no-store", "text/plain"]);
@@ -221,7 +217,7 @@ test("S3: a copy onto itself says nothing of bytes that came after its source wa
 
 test("S3: an object is not copied onto itself by its other bucket, since a move would then delete it", async () => {
   await ask("PUT", "/photos/only", { body: "the only one" });
-  const [id = ""] = elements((await ask("POST", "/photos/only?uploads")).text, "UploadId");
+  const id = uploadIdOf(await ask("POST", "/photos/only?uploads"));
   const headers = { "x-amz-copy-source": "all-files/photos/only", "x-amz-metadata-directive": "REPLACE" };
   for (const url of ["/photos/only", `/photos/only?partNumber=1&uploadId=${id}`]) {
     const { status, text } = await ask("PUT", url, { headers });
@@ -308,7 +304,7 @@ test("S3: where a bucket is missing, that is said, and not that its object is", 
 
 test("S3: parts become one object, and a repeated completion is answered the same", async () => {
   const begun = await ask("POST", "/photos/a%20film?uploads", { headers: { "content-type": "video/x" } });
-  const [id = ""] = elements(begun.text, "UploadId");
+  const id = uploadIdOf(begun);
   const parts = [
     someBytes(5 * 1024 * 1024)
       .toString("base64")
@@ -332,7 +328,7 @@ test("S3: parts become one object, and a repeated completion is answered the sam
   });
   assert.deepEqual([short.status, elements(short.text, "Code")], [400, ["InvalidRequest"]]);
   const answers = [];
-  for (const door of doors) answers.push(await door.ask("POST", `/photos/a%20film?uploadId=${id}`, { body }));
+  for (const each of doors) answers.push(await each.ask("POST", `/photos/a%20film?uploadId=${id}`, { body }));
   for (const { status, text } of answers) {
     assert.equal(status, 200, text);
     assert.match(elements(text, "ETag")[0] ?? "", /^&quot;[0-9a-f]{32}-2&quot;$/);
@@ -355,7 +351,7 @@ async function hiddenNames(grant = cluster.grant): Promise<readonly string[]> {
 
 /** An upload with one part, and the request that completes it. */
 async function uploadPart(key: string, part: string): Promise<{ readonly url: string; readonly body: string }> {
-  const [id = ""] = elements((await ask("POST", `/photos/${key}?uploads`)).text, "UploadId");
+  const id = uploadIdOf(await ask("POST", `/photos/${key}?uploads`));
   const url = `/photos/${key}?uploadId=${id}`;
   const { headers } = await ask("PUT", `${url}&partNumber=1`, { body: part });
   const named = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
@@ -369,8 +365,8 @@ test("S3: a completion that another one has overtaken does not bring back what w
   t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
     async function* overtaken() {
       yield* request.body;
-      assert.equal((await doors[1]?.ask("POST", url, { body }))?.status, 200);
-      assert.equal((await doors[1]?.ask("PUT", "/photos/overtaken", { body: "new" }))?.status, 200);
+      assert.equal((await doors[1].ask("POST", url, { body })).status, 200);
+      assert.equal((await doors[1].ask("PUT", "/photos/overtaken", { body: "new" })).status, 200);
     }
     return deposit({ ...request, body: overtaken() });
   });
@@ -384,7 +380,7 @@ test("S3: a part that comes again while its upload is completed does not make th
   const { depot } = cluster.node(0);
   const { deposit } = depot;
   t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
-    assert.equal((await doors[1]?.ask("PUT", `${url}&partNumber=1`, { body: "a part" }))?.status, 200);
+    assert.equal((await doors[1].ask("PUT", `${url}&partNumber=1`, { body: "a part" })).status, 200);
     return deposit(request);
   });
   assert.deepEqual(elements((await ask("POST", url, { body })).text, "Code"), []);
@@ -396,7 +392,7 @@ test("S3: a deletion by size takes what was looked at, and nothing that came sin
   const { depot } = cluster.node(0);
   const { remove } = depot;
   t.mock.method(depot, "remove", async (...asked: Parameters<typeof remove>) => {
-    assert.equal((await doors[1]?.ask("PUT", "/photos/sized", { body: "something larger" }))?.status, 200);
+    assert.equal((await doors[1].ask("PUT", "/photos/sized", { body: "something larger" })).status, 200);
     return remove(...asked);
   });
   const headers = { "if-match": "*", "x-amz-if-match-size": "5" };
@@ -409,7 +405,7 @@ test("S3: a part that comes when its upload has ended is refused, and leaves not
   const { depot } = cluster.node(0);
   const { deposit } = depot;
   t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
-    assert.equal((await doors[1]?.ask("DELETE", url))?.status, 204);
+    assert.equal((await doors[1].ask("DELETE", url)).status, 204);
     return deposit(request);
   });
   assert.equal((await ask("PUT", `${url}&partNumber=2`, { body: "late" })).status, 404);
@@ -445,7 +441,7 @@ test("S3: the bucket of all files tells of every unfinished upload, and a bucket
 });
 
 test("S3: an upload that is given up leaves nothing, and cannot be gone on with", async () => {
-  const [id = ""] = elements((await ask("POST", "/photos/given-up?uploads")).text, "UploadId");
+  const id = uploadIdOf(await ask("POST", "/photos/given-up?uploads"));
   const part = `/photos/given-up?partNumber=1&uploadId=${id}`;
   await ask("PUT", part, { body: "a part" });
   assert.equal((await ask("DELETE", `/photos/given-up?uploadId=${id}`)).status, 204);
@@ -679,8 +675,6 @@ test("S3: header fields that an SDK has moved into the query of a link count", a
 
 /** Sends a body by a presigned link, with header fields that its signer knew nothing of. */
 async function putByLink(path: string, headers: Readonly<Record<string, string>>, more = ""): Promise<number> {
-  const [door] = doors;
-  assert.ok(door);
   const signedAt = new Date(cluster.clock.wallMs()).toISOString().replace(/[-:]|\.\d{3}/g, "");
   const scope = { date: signedAt.slice(0, 8), region: "us-east-1" };
   const credential = `${scope.date}/us-east-1/s3/aws4_request`;
@@ -747,7 +741,7 @@ test("S3: a file that stands in the place of a bucket's mark keeps its bytes", a
 
 test("S3: the parts of an object keep the checksums that they came with", async () => {
   const headers = { "x-amz-checksum-algorithm": "SHA256" };
-  const [id = ""] = elements((await ask("POST", "/photos/summed?uploads", { headers })).text, "UploadId");
+  const id = uploadIdOf(await ask("POST", "/photos/summed?uploads", { headers }));
   const bodies = ["a".repeat(5 * 1024 * 1024), "the end"];
   const sums = bodies.map((body) => createHash("sha256").update(body).digest("base64"));
   const parts = [];
@@ -788,8 +782,6 @@ test("S3: a client that is disabled is let in at no door", async () => {
 });
 
 test("S3: requests that are sent one behind the other are carried out so", async () => {
-  const [door] = doors;
-  assert.ok(door);
   const asked = [
     { method: "PUT", url: "/photos/in-turn", body: "first" },
     { method: "GET", url: "/photos/in-turn", body: "" },
@@ -811,7 +803,7 @@ test("S3: requests that are sent one behind the other are carried out so", async
 test("S3: a part that is copied from an object counts in the checksum of the whole", async () => {
   await ask("PUT", "/photos/source", { body: "the source" });
   const headers = { "x-amz-checksum-algorithm": "CRC32", "x-amz-checksum-type": "FULL_OBJECT" };
-  const [id = ""] = elements((await ask("POST", "/photos/joined?uploads", { headers })).text, "UploadId");
+  const id = uploadIdOf(await ask("POST", "/photos/joined?uploads", { headers }));
   const url = `/photos/joined?uploadId=${id}`;
   const copied = await ask("PUT", `${url}&partNumber=1`, {
     headers: { "x-amz-copy-source": "photos/source", "x-amz-copy-source-range": "bytes=4-9" },

@@ -6,17 +6,18 @@ import { tarEnd, tarHead } from "../../client/tar/write.ts";
 import type { NewKey } from "../../client/wire.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
+import { noPreconditions, someBytes } from "../support/depot-cluster.ts";
+import { uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { S3Client } from "./support/s3-client.ts";
+import { openDoor } from "./support/open-door.ts";
 
 interface Key {
   readonly clientId: string;
   readonly secret: string;
 }
 
-const cluster = await DepotCluster.start({ nodes: 2, clusterSecret: "the secret of the cluster" });
-const [s3, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
+const { cluster, door: s3 } = await openDoor(2);
+const api = await HttpClient.open(cluster, 0);
 for (const bucket of ["/photos", "/private"]) assert.equal((await s3.ask("PUT", bucket)).status, 200);
 
 async function makeKey(terms: NewKey, as?: Key): Promise<Key> {
@@ -115,7 +116,7 @@ const depositing: Readonly<Record<string, Operation>> = {
   "multipart upload": async (as, name) => {
     const begun = await s3.ask("POST", `/${name}?uploads`, { as });
     if (begun.status !== 200) return begun.status;
-    const id = /<UploadId>(.*)<\/UploadId>/.exec(begun.text)?.[1];
+    const id = uploadIdOf(begun);
     const part = await s3.ask("PUT", `/${name}?partNumber=1&uploadId=${id}`, { as, body: anyText() });
     const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
@@ -288,7 +289,7 @@ test("Keys: an unfinished upload is open to the key that began it and to the cli
     await makeKey({ can: "write", folder: "photos/" }),
   ];
   const begun = await s3.ask("POST", "/photos/parts?uploads", { as: one });
-  const id = /<UploadId>(.*)<\/UploadId>/.exec(begun.text)?.[1];
+  const id = uploadIdOf(begun);
   const uploads = async (as?: Key) => (await s3.ask("GET", "/photos?uploads", as && { as })).text.includes(String(id));
   assert.deepEqual([await uploads(one), await uploads(other), await uploads()], [true, false, true]);
   const part = `/photos/parts?partNumber=1&uploadId=${id}`;
@@ -320,7 +321,7 @@ test("Keys: a copy, of a part too, needs a source that is open to the key", asyn
   const copy = async (source: string, to = "/photos/copied") =>
     (await s3.ask("PUT", to, { as, headers: { "x-amz-copy-source": source } })).text;
   const begun = await s3.ask("POST", "/photos/copied?uploads", { as });
-  const part = `/photos/copied?partNumber=1&uploadId=${/<UploadId>(.*)<\/UploadId>/.exec(begun.text)?.[1]}`;
+  const part = `/photos/copied?partNumber=1&uploadId=${uploadIdOf(begun)}`;
   for (const to of [undefined, part]) {
     assert.match(await copy(names.there, to), /<ETag>/);
     for (const source of [names.foreign, `all-files/${names.foreign}`]) assert.match(await copy(source, to), /NoSuch/);

@@ -8,6 +8,7 @@ import { toldRules, withConfiguration } from "../../node/door/s3/lifecycle/folde
 import { readRules } from "../../node/door/s3/lifecycle/read-rules.ts";
 import { parseXml } from "../../node/door/s3/xml.ts";
 import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { openDoor } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
@@ -234,8 +235,7 @@ test("S3: an upload that is unfinished for longer than the lifecycle says is giv
   const { cluster, door } = await openDoor();
   await door.ask("PUT", "/photos");
   const begin = async (key: string) => {
-    const { text } = await door.ask("POST", `/photos/${key}?uploads`);
-    const id = /<UploadId>(.+)<\/UploadId>/.exec(text)?.[1] ?? "";
+    const id = uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
     const part = `/photos/${key}?partNumber=1&uploadId=${id}`;
     assert.equal((await door.ask("PUT", part, { body: "part" })).status, 200);
     return part;
@@ -250,10 +250,7 @@ test("S3: an upload that is unfinished for longer than the lifecycle says is giv
   const walk = new RuleWalk({ group: replication, heard: () => undefined, limits, clock: cluster.clock });
   while (await walk.step());
   const { text } = await door.ask("GET", "/photos?uploads");
-  assert.deepEqual(
-    [...text.matchAll(/<Key>(.+?)<\/Key>/g)].map(([, key]) => key),
-    ["other/1"],
-  );
+  assert.deepEqual(elements(text, "Key"), ["other/1"]);
   const statuses = [old, other].map(async (part) => (await door.ask("PUT", part, { body: "again" })).status);
   assert.deepEqual(await Promise.all(statuses), [404, 200]);
 });

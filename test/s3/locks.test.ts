@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { codeOf, uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
-import type { S3Client } from "./support/s3-client.ts";
-import { type Answer } from "./support/s3-client.ts";
+import type { Answer, S3Client } from "./support/s3-client.ts";
 
 const dayMs = 86_400_000;
 
@@ -10,7 +10,6 @@ const { cluster, door: s3 } = await openDoor(2);
 
 const ask = (...asked: Parameters<S3Client["ask"]>): Promise<Answer> => s3.ask(...asked);
 const idOf = ({ headers }: Answer) => String(headers["x-amz-version-id"]);
-const codeOf = ({ text }: Answer) => /<Code>(\w+)/.exec(text)?.[1];
 const inDays = (days: number) => new Date(cluster.clock.wallMs() + days * dayMs).toISOString();
 const bypass = { "x-amz-bypass-governance-retention": "true" };
 
@@ -156,7 +155,7 @@ test("S3's locks: an upload in parts is locked as it said when it began", async 
   const bucket = await newBucket("parts");
   const headers = { "x-amz-object-lock-legal-hold": "ON" };
   const begun = await ask("POST", `${bucket}/a?uploads`, { headers });
-  const id = /<UploadId>(.*)<\/UploadId>/.exec(begun.text)?.[1];
+  const id = uploadIdOf(begun);
   const part = await ask("PUT", `${bucket}/a?uploadId=${id}&partNumber=1`, { body: "one" });
   const parts = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
   const body = `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`;

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
+import { someBytes } from "../support/depot-cluster.ts";
+import { startS3Nodes } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 test("S3: HEAD answers for a lost object as GET does", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3, clusterSecret: "the secret of the cluster" });
+  const cluster = await startS3Nodes(3);
   const { record } = await cluster.deposit(0, "only", someBytes(400_000), { replicas: 1 });
   const holder = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
   const at = holder === 0 ? 1 : 0;

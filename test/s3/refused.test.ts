@@ -2,11 +2,9 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { DepotCluster } from "../support/depot-cluster.ts";
-import { S3Client } from "./support/s3-client.ts";
+import { openDoor } from "./support/open-door.ts";
 
-const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
-const door = await S3Client.open(cluster, 0, { failedAuthenticationsPerMinute: 2 });
+const { cluster, door } = await openDoor(1, { failedAuthenticationsPerMinute: 2 });
 
 test("S3: what no HTTP parser takes is refused in S3's words, too", async () => {
   const cases = [

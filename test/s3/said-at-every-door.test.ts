@@ -17,6 +17,7 @@ import { signPolicy } from "../../node/door/s3/signature.ts";
 import { backupOf, contentOf } from "../backup/support.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
 import { HttpClient } from "./support/http-client.ts";
+import { startS3Nodes } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 /** One value of each; what is added to the terms needs one here, and is held against every door. */
@@ -29,7 +30,7 @@ const said: { readonly [Name in TermName]: NonNullable<FileTerms[Name]> } = {
 };
 const fields = Object.fromEntries(Object.entries(termHeaders(said)).map(([name, value]) => [name, String(value)]));
 
-let cluster = await DepotCluster.start({ nodes: 2, clusterSecret: "the secret of the cluster" });
+let cluster = await startS3Nodes(2);
 let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
 await s3.ask("PUT", "/said");
 

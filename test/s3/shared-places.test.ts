@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
 import { SharedPlaces } from "../../node/base/shared-places.ts";
 import { newDoorShares } from "../../node/door/context.ts";
-import { DepotCluster } from "../support/depot-cluster.ts";
+import { startS3Nodes } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
-const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster" });
+const cluster = await startS3Nodes();
 
 test("S3: what is under way at the other door of the node takes places here, too, and a health check needs none", async () => {
   const places = newDoorShares({ clock: systemClock, limits: { requestsUnderWay: 2 } });

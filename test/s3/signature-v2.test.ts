@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { S3Error } from "../../node/door/s3/errors.ts";
 import type { SignedRequest } from "../../node/door/s3/signature.ts";
 import { readPlainClaim, verifyPlain } from "../../node/door/s3/signature-v2.ts";
 import { requestTarget } from "../../node/door/target.ts";
+import { refusedWith } from "./support/answers.ts";
 
 // The header examples are those of the Amazon S3 Developer Guide ("Signing and authenticating REST requests").
 const secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
@@ -20,10 +20,6 @@ function verified(request: SignedRequest, at = nowMs): void {
   const claim = readPlainClaim(request, at);
   assert.ok(claim);
   verifyPlain(claim, request, secret);
-}
-
-function refusedWith(code: string) {
-  return (error: unknown) => error instanceof S3Error && error.code === code;
 }
 
 const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signature}`;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { canonicalRequest, sha256Hex } from "../../node/door/s3/canonical-request.ts";
-import { S3Error } from "../../node/door/s3/errors.ts";
 import { chooseOperation } from "../../node/door/s3/operations.ts";
 import { readClaim, type SignedRequest, signChunk, signPolicy, verify } from "../../node/door/s3/signature.ts";
 import { addressIn } from "../../node/door/s3/target.ts";
 import { requestTarget } from "../../node/door/target.ts";
+import { refusedWith } from "./support/answers.ts";
 import { signRequest } from "./support/sign-request.ts";
 
 // The requests, and what they come to, are the examples of the Amazon S3 API Reference ("Authenticating Requests").
@@ -44,10 +44,6 @@ function verified(request: SignedRequest, at = nowMs) {
   const claim = readClaim(request, at);
   assert.ok(claim);
   return verify(claim, request, secret);
-}
-
-function refusedWith(code: string) {
-  return (error: unknown) => error instanceof S3Error && error.code === code;
 }
 
 test("S3 signature: a signed GET is recognised", () => {

@@ -4,6 +4,7 @@ import type { AllRules } from "../../client/folder-rules.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
 import { placeOf } from "../../node/depot/versions.ts";
+import { codeOf, elements } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { openDoor } from "./support/open-door.ts";
 import type { Answer, S3Client } from "./support/s3-client.ts";
@@ -149,7 +150,7 @@ test("S3's versions: a deletion while they are off ends the version null, whatev
     assert.deepEqual(await statuses(), [404, 404, 404, 404], name);
     const { text } = await ask("GET", `${bucket}?versions`);
     assert.deepEqual(
-      [...text.matchAll(/<VersionId>([^<]+)/g)].map(([, told]) => told?.replace(/-gone.*/, " gone")),
+      elements(text, "VersionId").map((told) => told.replace(/-gone.*/, " gone")),
       kept.flatMap((id) => [`${id} gone`, id]),
     );
   }
@@ -172,7 +173,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   await ask("DELETE", `${bucket}/a`);
   const { text } = await ask("GET", `${bucket}?versions`);
   assert.deepEqual(
-    [...text.matchAll(/<VersionId>([^<]+)/g)].map(([, told]) => told?.replace(/-gone.*/, " gone")),
+    elements(text, "VersionId").map((told) => told.replace(/-gone.*/, " gone")),
     [`${id} gone`, id],
   );
   const api = await HttpClient.open(cluster, 0);
@@ -220,7 +221,7 @@ test("S3's versions: a list has versions and markers in their order, in pages of
       const page = (await ask("GET", `${bucket}?versions&delimiter=%2F&max-keys=${size}${more}`)).text;
       found.push(...linesIn(page));
       groups.push(...[...page.matchAll(/<CommonPrefixes><Prefix>([^<]*)/g)].map(([, group]) => group ?? ""));
-      const next = (name: string) => encodeURIComponent(new RegExp(`<${name}>([^<]*)`).exec(page)?.[1] ?? "");
+      const next = (name: string) => encodeURIComponent(elements(page, name)[0] ?? "");
       more = `&key-marker=${next("NextKeyMarker")}&version-id-marker=${next("NextVersionIdMarker")}`;
       isLast = page.includes("<IsTruncated>false");
     }
@@ -347,7 +348,7 @@ test("S3's versions: a key ends and reads them only as far as it may do that wit
     const document = `<Delete><Object><Key>in/a</Key><VersionId>${id}</VersionId></Object></Delete>`;
     const many = await ask("POST", `${bucket}?delete`, { as, body: document });
     const single = await Promise.all([ask("GET", of(id), { as }), ask("DELETE", of(marker), { as })]);
-    return [...single.map(({ status }) => status), /<Code>(\w+)/.exec(many.text)?.[1]];
+    return [...single.map(({ status }) => status), codeOf(many)];
   };
   assert.deepEqual(await statuses(await keyFor("add", "guarded/in/")), [200, 403, "AccessDenied"]);
   assert.deepEqual(await statuses(await keyFor("read", "guarded/")), [200, 403, "AccessDenied"]);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 
 const { door } = await openDoor();
@@ -10,8 +11,7 @@ const textOf = async (key: string) => (await door.ask("GET", `/photos/${key}`)).
 
 /** The id of a new upload in parts. */
 async function begun(key: string): Promise<string> {
-  const { text } = await door.ask("POST", `/photos/${key}?uploads`);
-  return /<UploadId>([^<]+)/.exec(text)?.[1] ?? "";
+  return uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
 }
 
 test("S3: a piece never takes the place of the whole: Content-Range is refused, for parts too", async () => {
