@@ -3,7 +3,8 @@ import type { styleText } from "node:util";
 import { exitCodes } from "./exit-codes.ts";
 import type { Failure } from "./failure.ts";
 import { type Board, LineBoard, silentBoard } from "./progress.ts";
-import { printed, shown, styled } from "./shown-text.ts";
+import { printed, styled } from "./shown-text.ts";
+import { type TableRow, tableLines } from "./table.ts";
 import type { Texts } from "./texts/texts.ts";
 
 type Style = Parameters<typeof styleText>[0];
@@ -103,19 +104,10 @@ export class Output {
     this.result(items, await this.table(head, cells));
   }
 
-  /** The lines of a table without borders; the last column may have any width. */
-  async table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): Promise<readonly string[]> {
-    const { default: Table } = await import("cli-table3");
-    const none = Object.fromEntries(borders.split(" ").map((place) => [place, ""]));
-    const table = new Table({
-      head: head.map((text) => this.styled("dim", text)),
-      chars: { ...none, middle: "  " },
-      style: { "padding-left": 0, "padding-right": 0, head: [], border: [] },
-      colAligns: head.map((_, column) => (rows.every((row) => isNumeric(row[column])) ? "right" : "left")),
-    });
-    for (const row of rows) table.push(row.map((cell) => shown(String(cell), process.stdout)));
-    // Removes the library's own colour codes, which `printed` would show as text.
-    return table.toString().replaceAll("\u001b[39m", "").replaceAll(/ +$/gm, "").split("\n");
+  /** The lines of a table with a dim head. */
+  table(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
+    const titles = head.map((text) => this.styled("dim", text));
+    return tableLines(titles, rows);
   }
 
   #print(stream: NodeJS.WriteStream, lines: string | readonly string[]): void {
@@ -144,12 +136,4 @@ function writeWhole(stream: NodeJS.WriteStream, text: string): void {
   } catch (error) {
     stdout.emit("error", error);
   }
-}
-
-const borders =
-  "top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid";
-
-/** A number, with its unit or without one, or a dash in the place of one. */
-function isNumeric(cell: string | number | undefined): boolean {
-  return typeof cell === "number" || /^(-|[\d.,]+( ([KMGTP]i)?B)?)$/.test(cell ?? "");
 }

@@ -43,7 +43,7 @@ export async function runInForeground(options: ForegroundOptions): Promise<numbe
       node,
       pid: cluster.processes.find(({ id }) => id === node.id)?.pid,
     }));
-    say(nodesText(plan.file.cluster, nodes, leader));
+    say(await nodesText(plan.file.cluster, nodes, leader));
     say(firstSteps({ credentials, isNewClient, nodes, leader, adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN }));
     for (const { id, peer } of plan.file.nodes) {
       const isRunning = cluster.processes.some((process) => process.id === id && process.isRunning);

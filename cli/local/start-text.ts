@@ -4,6 +4,7 @@ import { addressText, urlAt } from "../../node/base/addresses.ts";
 import { apiUrl } from "../api-url.ts";
 import { shellWord } from "../shell-word.ts";
 import { shown } from "../shown-text.ts";
+import { tableLines } from "../table.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterNode } from "./cluster-file.ts";
 import { mainFile } from "./cluster-process.ts";
@@ -29,20 +30,17 @@ export interface UpCluster {
 }
 
 /** A table of the nodes, the leader marked, and where to look at them. */
-export function nodesText(cluster: string, nodes: readonly RunningNode[], leader: string): string {
+export async function nodesText(cluster: string, nodes: readonly RunningNode[], leader: string): Promise<string> {
   const rows = nodes.map(({ node, pid }) => [
     node.id,
     node.id === leader ? "leader" : node.role === "voter" ? "follower" : "storage",
     apiUrl(node),
-    String(node.peer.port),
-    String(pid ?? "-"),
+    node.peer.port,
+    pid ?? "-",
   ]);
-  const table = [["node", "role", "API", "peer port", "process"], ...rows];
-  const widths = table[0]?.map((_, column) => Math.max(...table.map((row) => row[column]?.length ?? 0))) ?? [];
-  const lines = table.map((row, index) => {
-    const line = `  ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("  ")}`.trimEnd();
-    return index === 0 ? dim(line) : row[1] === "leader" ? green(line) : line;
-  });
+  const [head = "", ...body] = await tableLines(["node", "role", "API", "peer port", "process"], rows);
+  const marked = body.map((line, at) => (nodes[at]?.node.id === leader ? green(line) : line));
+  const lines = [dim(head), ...marked].map((line) => `  ${line}`);
   const pages = nodes.slice(0, 1).map(({ node }) => `\n  Look at it: ${bold(`${apiUrl(node)}/console`)}\n`);
   return `\n${bold(`The cluster ${shown(cluster, process.stdout)} is up.`)}\n\n${lines.join("\n")}\n${pages.join("")}`;
 }
