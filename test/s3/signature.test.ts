@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { canonicalRequest, sha256Hex } from "../../node/door/s3/canonical-request.ts";
 import { chooseOperation } from "../../node/door/s3/operations.ts";
-import { readClaim, type SignedRequest, signChunk, signPolicy, verify } from "../../node/door/s3/signature.ts";
+import { readSignature, type SignedRequest, signChunk, signPolicy, verify } from "../../node/door/s3/signature.ts";
 import { addressIn } from "../../node/door/s3/target.ts";
 import { requestTarget } from "../../node/door/target.ts";
 import { refusedWith } from "./support/answers.ts";
@@ -41,9 +41,9 @@ const getWithRange = {
 };
 
 function verified(request: SignedRequest, at = nowMs) {
-  const claim = readClaim(request, at);
-  assert.ok(claim);
-  return verify(claim, request, secret);
+  const stated = readSignature(request, at);
+  assert.ok(stated);
+  return verify(stated, request, secret);
 }
 
 test("S3 signature: a signed GET is recognised", () => {
@@ -142,7 +142,7 @@ test("S3 signature: a link may sign in a header field what the body is", () => {
   const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
   const signed = requestOf("PUT", `${path}?${query}&X-Amz-Signature=${signPolicy(secret, scope, text)}`, headers);
   verified(signed);
-  assert.equal(readClaim(signed, nowMs)?.payload, noBytes);
+  assert.equal(readSignature(signed, nowMs)?.payload, noBytes);
 });
 
 test("S3 signature: the time may be in the Date field, and what stands for the body need not be signed twice", () => {

@@ -22,8 +22,8 @@ import { answerProbe, explainAdmin, isProbe, refuseWatch } from "./minio.ts";
 import { applyRules } from "./operations/bucket-cors.ts";
 import { chooseOperation } from "./operations.ts";
 import { isUnsigned, PublicDoor } from "./public/public-door.ts";
-import { readClaim, type SignedRequest, verify } from "./signature.ts";
-import { readPlainClaim, verifyPlain } from "./signature-v2.ts";
+import { readSignature, type SignedRequest, verify } from "./signature.ts";
+import { readPlainSignature, verifyPlain } from "./signature-v2.ts";
 import { addressIn } from "./target.ts";
 
 /**
@@ -150,18 +150,18 @@ class S3Protocol implements Protocol {
   /** Passes the read barrier: what was acknowledged before is seen, and a secret that was replaced opens nothing. */
   async #authenticate(signed: SignedRequest): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
     const nowMs = this.#options.clock.wallMs();
-    const plain = readPlainClaim(signed, nowMs);
-    const claim = plain ?? readClaim(signed, nowMs);
-    if (claim === undefined) throw new S3Error("AccessDenied", "Access Denied: the request is not signed");
-    const { accessKey, payload } = claim;
+    const plain = readPlainSignature(signed, nowMs);
+    const stated = plain ?? readSignature(signed, nowMs);
+    if (stated === undefined) throw new S3Error("AccessDenied", "Access Denied: the request is not signed");
+    const { accessKey, payload } = stated;
     const known = await this.#options.depot.signer(accessKey);
     if (known === undefined)
       throw new S3Error("InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.", {
         AWSAccessKeyId: accessKey,
       });
     const { grant, secret } = known;
-    if ("scope" in claim) return { grant, signing: verify(claim, signed, secret), payload };
-    verifyPlain(claim, signed, secret);
+    if ("scope" in stated) return { grant, signing: verify(stated, signed, secret), payload };
+    verifyPlain(stated, signed, secret);
     return { grant, signing: undefined, payload };
   }
 }

@@ -13,6 +13,7 @@ import {
 } from "./checksums.ts";
 import { decodeChunks, lookForFrame } from "./chunked-body.ts";
 import { S3Error } from "./errors.ts";
+import { fieldText } from "./field-text.ts";
 import { type SigningKey, unsignedPayload } from "./signature.ts";
 
 /** What the header fields of an upload say of its bytes. */
@@ -161,7 +162,7 @@ export function badDigest(field: string): S3Error {
 
 /** Whether header fields call the body framed (`aws-chunked`), whatever its signature says. */
 function isCalledFramed({ headers }: ObjectBodyOptions): boolean {
-  const codings = textOf(headers["content-encoding"]) ?? "";
+  const codings = fieldText(headers["content-encoding"]) ?? "";
   return /\baws-chunked\b/i.test(codings) || headers["x-amz-decoded-content-length"] !== undefined;
 }
 
@@ -174,10 +175,10 @@ function announcedBy(options: ObjectBodyOptions): Announced {
   const sha256 = isSigned ? parseSha256(payload) : undefined;
   if (isSigned && sha256 === undefined)
     throw new S3Error("InvalidArgument", `x-amz-content-sha256 must be ${unsignedPayload}, or the sha256 of the body`);
-  const md5 = textOf(headers["content-md5"]);
+  const md5 = fieldText(headers["content-md5"]);
   const mayBeFramed = framing !== undefined || isCalledFramed(options);
   const sizeField = mayBeFramed ? "x-amz-decoded-content-length" : "content-length";
-  const size = textOf(headers[sizeField]);
+  const size = fieldText(headers[sizeField]);
   if (size !== undefined && !/^\d{1,15}$/.test(size)) throw new S3Error("InvalidArgument", `${sizeField} is no size`);
   const mustBeSaid = mayBeFramed ? framing !== undefined : headers["transfer-encoding"] === undefined;
   if (size === undefined && mustBeSaid)
@@ -200,13 +201,15 @@ const checksumName = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
 function checksumIn(headers: ObjectBodyOptions["headers"]): Pick<Announced, "checksum" | "algorithm"> {
   const algorithm = statedAlgorithm(headers);
   if (algorithm !== undefined)
-    return { algorithm, checksum: parseDigest(algorithm, textOf(headers[checksumField(algorithm)]) ?? "") };
-  const trailer = textOf(headers["x-amz-trailer"])
+    return { algorithm, checksum: parseDigest(algorithm, fieldText(headers[checksumField(algorithm)]) ?? "") };
+  const trailer = fieldText(headers["x-amz-trailer"])
     ?.toLowerCase()
     .split(",")
     .map((name) => name.trim().replace("x-amz-checksum-", ""));
   const wanted =
-    trailer?.[0] ?? textOf(headers["x-amz-checksum-algorithm"]) ?? textOf(headers["x-amz-sdk-checksum-algorithm"]);
+    trailer?.[0] ??
+    fieldText(headers["x-amz-checksum-algorithm"]) ??
+    fieldText(headers["x-amz-sdk-checksum-algorithm"]);
   return { algorithm: wanted === undefined ? undefined : parseAlgorithm(wanted), checksum: undefined };
 }
 
@@ -215,8 +218,4 @@ export function statedAlgorithm(headers: ObjectBodyOptions["headers"]): Checksum
   const [named, ...more] = Object.keys(headers).flatMap((name) => checksumName.exec(name)?.[1] ?? []);
   if (more.length > 0) throw new S3Error("InvalidRequest", "Expecting a single x-amz-checksum- header.");
   return named === undefined ? undefined : parseAlgorithm(named);
-}
-
-function textOf(value: string | string[] | undefined): string | undefined {
-  return typeof value === "string" ? value : undefined;
 }

@@ -8,7 +8,7 @@ import { subresourceIn } from "./subresource.ts";
 // Signature version 2: boto3 makes its links so unless told otherwise, and `s3cmd signurl` always. It covers neither the host nor the bytes.
 
 /** What a request says of such a signature; nothing of it is proved yet. */
-export interface PlainClaim {
+export interface StatedPlainSignature {
   readonly accessKey: string;
   readonly signature: string;
   /** What may have been signed as its date: programs that send `x-amz-date` sign their `Date`, or nothing in its place. */
@@ -20,7 +20,7 @@ const maxSkewMs = 15 * 60_000;
 const linkParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
 
 /** Undefined: there is none of version 2. @throws {S3Error} it is malformed, or of another time */
-export function readPlainClaim({ request, query }: SignedRequest, nowMs: number): PlainClaim | undefined {
+export function readPlainSignature({ request, query }: SignedRequest, nowMs: number): StatedPlainSignature | undefined {
   const { headers } = request;
   const field = headers.authorization;
   const isLink = query.has("AWSAccessKeyId") && query.has("Signature");
@@ -43,7 +43,7 @@ export function readPlainClaim({ request, query }: SignedRequest, nowMs: number)
   return { accessKey, signature, dates: [headers.date ?? "", ...(said === undefined ? [] : [""])], payload };
 }
 
-function readLink(query: ReadonlyMap<string, string>, nowMs: number): Omit<PlainClaim, "payload"> {
+function readLink(query: ReadonlyMap<string, string>, nowMs: number): Omit<StatedPlainSignature, "payload"> {
   const [accessKey = "", signature = "", expires = ""] = linkParameters.map((name) => query.get(name));
   if (!/^\d{1,12}$/.test(expires))
     throw new S3Error("AccessDenied", "a link says in Expires until which second it holds");
@@ -68,7 +68,7 @@ const compact = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
  * Holds the signature against the one that `secret` makes.
  * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here; `AccessDenied`: what the request would change is not signed
  */
-export function verifyPlain(claim: PlainClaim, signed: SignedRequest, secret: string): void {
+export function verifyPlain(stated: StatedPlainSignature, signed: SignedRequest, secret: string): void {
   const { request, query } = signed;
   const wanted = subresourceIn(query);
   const isRead = request.method === "GET" || request.method === "HEAD";
@@ -77,17 +77,17 @@ export function verifyPlain(claim: PlainClaim, signed: SignedRequest, secret: st
   // boto3 signs a bucket with a slash behind it, and sends none.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
   const texts = (isBucket ? ["", "/"] : [""]).flatMap((end) =>
-    claim.dates.map((date) => textToSign(signed, date, end)),
+    stated.dates.map((date) => textToSign(signed, date, end)),
   );
   // Header fields are here a character for each byte. Python signs the UTF-8 of these.
   const candidates = texts.flatMap((text) => [Buffer.from(text, "latin1"), Buffer.from(text)]);
   const isGood = (text: Uint8Array) =>
-    matches(claim.signature, createHmac("sha1", secret).update(text).digest("base64"));
+    matches(stated.signature, createHmac("sha1", secret).update(text).digest("base64"));
   if (candidates.some(isGood)) return;
   throw new S3Error(
     "SignatureDoesNotMatch",
     "check the secret key: the signature is not the one that this secret and this request make",
-    { AWSAccessKeyId: claim.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: claim.signature },
+    { AWSAccessKeyId: stated.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: stated.signature },
   );
 }
 

@@ -4,6 +4,7 @@ import { isTermField } from "../file-terms.ts";
 import type { RequestTarget } from "../target.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
 import { S3Error } from "./errors.ts";
+import { fieldText } from "./field-text.ts";
 
 /** What a signature is for: `<date>/<region>/s3/aws4_request`. */
 export interface Scope {
@@ -12,7 +13,7 @@ export interface Scope {
 }
 
 /** What a request says of its signature; nothing of it is proved yet. */
-export interface Claim {
+export interface StatedSignature {
   readonly accessKey: string;
   readonly scope: Scope;
   /** `20261220T101500Z` */
@@ -52,16 +53,16 @@ export const unsignedPayload = "UNSIGNED-PAYLOAD";
  * Reads the signature of a request, in its header or its query. Undefined: there is none.
  * @throws {S3Error} it is malformed, of another time, or leaves out what must be signed.
  */
-export function readClaim({ request, query }: SignedRequest, nowMs: number): Claim | undefined {
+export function readSignature({ request, query }: SignedRequest, nowMs: number): StatedSignature | undefined {
   const field = request.headers.authorization;
   const isPresigned = query.has("X-Amz-Algorithm") || query.has("X-Amz-Signature");
   if (field !== undefined && isPresigned)
     throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
   if (field === undefined && !isPresigned) return undefined;
-  const claim =
+  const stated =
     field === undefined ? readQuery(query, request.headers, nowMs) : readHeader(field, request.headers, nowMs);
-  requireSigned(claim.signedHeaders, request.headers);
-  return claim;
+  requireSigned(stated.signedHeaders, request.headers);
+  return stated;
 }
 
 const partsOfField = {
@@ -70,7 +71,7 @@ const partsOfField = {
   Signature: /[ ,]Signature=([^ ,]+)/,
 } as const;
 
-function readHeader(field: string, headers: IncomingMessage["headers"], nowMs: number): Claim {
+function readHeader(field: string, headers: IncomingMessage["headers"], nowMs: number): StatedSignature {
   const refuse = (why: string) => new S3Error("AuthorizationHeaderMalformed", `the Authorization header ${why}`);
   if (!field.startsWith(`${algorithm} `)) throw refuse(`must begin with ${algorithm}, or with AWS and a blank`);
   const partOf = (name: keyof typeof partsOfField) => {
@@ -78,22 +79,26 @@ function readHeader(field: string, headers: IncomingMessage["headers"], nowMs: n
     if (value === undefined) throw refuse(`has no ${name}`);
     return value;
   };
-  const signedAt = textOf(headers["x-amz-date"]) ?? compactDate(headers.date);
+  const signedAt = fieldText(headers["x-amz-date"]) ?? compactDate(headers.date);
   if (signedAt === undefined) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
   // Without a body, curl before version 8 leaves it out, and MinIO takes that.
-  const payload = textOf(headers["x-amz-content-sha256"]) ?? noBytes;
-  const claim = {
+  const payload = fieldText(headers["x-amz-content-sha256"]) ?? noBytes;
+  const stated = {
     ...parseCredential(partOf("Credential"), refuse),
     signedAt,
     signedHeaders: partOf("SignedHeaders").toLowerCase().split(";"),
     signature: partOf("Signature"),
     payload,
   };
-  requireTime(claim, nowMs, refuse, { untilMs: maxSkewMs, isLink: false });
-  return claim;
+  requireTime(stated, nowMs, refuse, { untilMs: maxSkewMs, isLink: false });
+  return stated;
 }
 
-function readQuery(query: ReadonlyMap<string, string>, headers: IncomingMessage["headers"], nowMs: number): Claim {
+function readQuery(
+  query: ReadonlyMap<string, string>,
+  headers: IncomingMessage["headers"],
+  nowMs: number,
+): StatedSignature {
   const refuse = (why: string) => new S3Error("AuthorizationQueryParametersError", `the signature in the query ${why}`);
   const [method, credential, signedAt, expires, signedHeaders, signature] = [
     "X-Amz-Algorithm",
@@ -111,18 +116,21 @@ function readQuery(query: ReadonlyMap<string, string>, headers: IncomingMessage[
   const seconds = /^\d{1,6}$/.test(expires) ? Number(expires) : 0;
   if (seconds < 1 || seconds > maxPresignedSeconds)
     throw new S3Error("AccessDenied", `a link holds for 1 to ${maxPresignedSeconds} seconds (X-Amz-Expires)`);
-  const claim = {
+  const stated = {
     ...parseCredential(credential, refuse),
     signedAt,
     signedHeaders: signedHeaders.toLowerCase().split(";"),
     signature,
-    payload: query.get("X-Amz-Content-Sha256") ?? textOf(headers["x-amz-content-sha256"]) ?? unsignedPayload,
+    payload: query.get("X-Amz-Content-Sha256") ?? fieldText(headers["x-amz-content-sha256"]) ?? unsignedPayload,
   };
-  requireTime(claim, nowMs, refuse, { untilMs: seconds * 1000, isLink: true });
-  return claim;
+  requireTime(stated, nowMs, refuse, { untilMs: seconds * 1000, isLink: true });
+  return stated;
 }
 
-export function parseCredential(text: string, refuse: (why: string) => S3Error): Pick<Claim, "accessKey" | "scope"> {
+export function parseCredential(
+  text: string,
+  refuse: (why: string) => S3Error,
+): Pick<StatedSignature, "accessKey" | "scope"> {
   const [accessKey = "", date = "", region = "", service, end, ...more] = text.split("/");
   if (accessKey === "" || !/^\d{8}$/.test(date) || service !== "s3" || end !== "aws4_request" || more.length > 0)
     throw refuse("must have a credential like <client id>/20261220/us-east-1/s3/aws4_request");
@@ -136,7 +144,7 @@ interface Validity {
 }
 
 function requireTime(
-  { signedAt, scope }: Pick<Claim, "signedAt" | "scope">,
+  { signedAt, scope }: Pick<StatedSignature, "signedAt" | "scope">,
   nowMs: number,
   refuse: (why: string) => S3Error,
   { untilMs, isLink }: Validity,
@@ -174,27 +182,27 @@ function requireSigned(signedHeaders: readonly string[], headers: IncomingMessag
  * Holds the signature against the one that `secret` makes.
  * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here.
  */
-export function verify(claim: Claim, signed: SignedRequest, secret: string): SigningKey {
+export function verify(stated: StatedSignature, signed: SignedRequest, secret: string): SigningKey {
   const { request, target } = signed;
-  const key = signingKey(secret, claim.scope);
-  const { signedAt, scope, signedHeaders, payload } = claim;
+  const key = signingKey(secret, stated.scope);
+  const { signedAt, scope, signedHeaders, payload } = stated;
   const canonicalOf = (rawHeaders: readonly string[]) =>
     canonicalRequest({ method: request.method ?? "", target, rawHeaders, signedHeaders, payload });
-  const isGood = (text: string | Buffer) => matches(claim.signature, mac(key, requestText(signedAt, scope, text)));
+  const isGood = (text: string | Buffer) => matches(stated.signature, mac(key, requestText(signedAt, scope, text)));
   for (const rawHeaders of asSigned(signed, signedHeaders)) {
     const canonical = canonicalOf(rawHeaders);
     // Header fields are here a character for each byte. Python sends them so, too, and signs their UTF-8.
     if (isGood(Buffer.from(canonical, "latin1")) || isGood(canonical))
-      return { key, signedAt, scope, seed: claim.signature };
+      return { key, signedAt, scope, seed: stated.signature };
   }
   const canonical = canonicalOf(request.rawHeaders);
   throw new S3Error(
     "SignatureDoesNotMatch",
     `check the secret key, and that no proxy changes Host, which is ${request.headers.host} here: the signature is not the one that this secret and this request make`,
     {
-      AWSAccessKeyId: claim.accessKey,
+      AWSAccessKeyId: stated.accessKey,
       StringToSign: requestText(signedAt, scope, canonical),
-      SignatureProvided: claim.signature,
+      SignatureProvided: stated.signature,
       CanonicalRequest: canonical,
     },
   );
@@ -267,10 +275,6 @@ export function signingKey(secret: string, { date, region }: Scope): Uint8Array 
   if (signingKeys.size === mostSigningKeys) signingKeys.clear();
   signingKeys.set(owner, key);
   return key;
-}
-
-function textOf(value: string | string[] | undefined): string | undefined {
-  return typeof value === "string" ? value : undefined;
 }
 
 /** The `Date` field, as `x-amz-date` would say it. S3 wants it in that very form. */

@@ -12,6 +12,7 @@ import { sendNothing, sendXmlInTime } from "../answer.ts";
 import { editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
 import { noSuchVersion, S3Error, toS3Error } from "../errors.ts";
 import { askedBy, prefixOf, requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";
+import { fieldText } from "../field-text.ts";
 import { askedOnce, isLaterAttempt, manyAskedOnce } from "../invocation.ts";
 import { mayShorten } from "../object-lock.ts";
 import { askedVersion, markerFields, markerOf, unlessMissing, versionIn } from "../object-version.ts";
@@ -32,8 +33,8 @@ interface Expected {
 export async function deleteObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { headers } = exchange.request;
   const expected = {
-    sizeBytes: textOf(headers["x-amz-if-match-size"]),
-    modifiedAt: textOf(headers["x-amz-if-match-last-modified-time"]),
+    sizeBytes: fieldText(headers["x-amz-if-match-size"]),
+    modifiedAt: fieldText(headers["x-amz-if-match-last-modified-time"]),
   };
   const versionId = askedVersion(options, exchange);
   if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
@@ -81,10 +82,6 @@ async function requireVersion(
     requireExpected(version, expected);
   }
   return id.type === "null" ? { ...id, seen: version?.blob.blobId ?? "none" } : id;
-}
-
-function textOf(field: string | string[] | undefined): string | undefined {
-  return typeof field === "string" ? field : undefined;
 }
 
 /** False: there was nothing, and no earlier attempt of this request has removed it. */
