@@ -1,5 +1,5 @@
 import { DigestMismatch } from "./errors.ts";
-import { hexOf, newSha256 } from "./sha256.ts";
+import { hexOf, newSha256, sha256Of } from "./sha256.ts";
 import { openSource, type Source } from "./source.ts";
 import { SteadyPieces } from "./steady-pieces.ts";
 import type { StreamedBody } from "./transport/request.ts";
@@ -146,12 +146,6 @@ export class SentSource {
 
 function otherSize(announced: number | undefined, found: string): RangeError {
   return new RangeError(`size: ${announced} bytes were announced, and the source has ${found}`);
-}
-
-function sha256Of(bytes: Uint8Array): string {
-  const hash = newSha256();
-  hash.update(bytes);
-  return hexOf(hash.digest());
 }
 
 /** The first bytes of a source: how many, and their digest in hex. */

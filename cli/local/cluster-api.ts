@@ -1,4 +1,4 @@
-import { basic as basicField, bearer as bearerField } from "../../client/header-fields.ts";
+import { basic as basicField } from "../../client/header-fields.ts";
 import { type ClientOptions, type ClusterStatusJson, DepositoClient, OperatorClient } from "../../client/index.ts";
 import type { Secrets } from "./cluster-file.ts";
 
@@ -11,10 +11,6 @@ const once = { limitMs: 0 };
 
 export function basic({ clientId, secret }: Credentials): string {
   return basicField(clientId, secret);
-}
-
-export function bearer({ DEPOSITO_ADMIN_TOKEN }: Secrets): string {
-  return bearerField(DEPOSITO_ADMIN_TOKEN);
 }
 
 /** Whether a node is ready, and if not, its reasons. */

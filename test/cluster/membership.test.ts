@@ -3,7 +3,8 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { bearer, readiness } from "../../cli/local/cluster-api.ts";
+import { readiness } from "../../cli/local/cluster-api.ts";
+import { bearer } from "../../client/header-fields.ts";
 import { type NodeId, newIncarnation } from "../../node/base/ids.ts";
 import { decodeSlot, slotBytes } from "../../node/storage/hard-state-slot.ts";
 import { openBlankDirectory } from "../consensus/support/node-disk.ts";
@@ -34,7 +35,7 @@ function follow(t: TestContext, cluster: Cluster, through: string): { text: stri
   const seen = { text: "" };
   const stop = new AbortController();
   const reading = (async () => {
-    const headers = { authorization: bearer(cluster.secrets) };
+    const headers = { authorization: bearer(cluster.secrets.DEPOSITO_ADMIN_TOKEN) };
     const reply = await fetch(`${cluster.node(through).api}/v1/cluster/events`, { headers, signal: stop.signal });
     for await (const chunk of reply.body ?? []) seen.text += Buffer.from(chunk).toString();
   })();

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Agent, request } from "undici";
-import { bearer, type Credentials, clusterStatus, readiness, registerClient } from "../../cli/local/cluster-api.ts";
+import { type Credentials, clusterStatus, readiness, registerClient } from "../../cli/local/cluster-api.ts";
 import {
   type ClusterFile,
   type ClusterNode,
@@ -12,6 +12,7 @@ import {
   type Secrets,
 } from "../../cli/local/cluster-file.ts";
 import { exitText, NodeProcess } from "../../cli/local/cluster-process.ts";
+import { bearer } from "../../client/header-fields.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { ApiClient, type UnansweredRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";
@@ -153,7 +154,7 @@ export class Cluster {
     const answer = await request(`${this.node(through).api}${path}`, {
       method,
       headers: {
-        authorization: bearer(this.secrets),
+        authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN),
         ...(json === undefined ? {} : { "content-type": "application/json" }),
       },
       body: json === undefined ? null : JSON.stringify(json),
@@ -206,7 +207,7 @@ export class Cluster {
   async metricsOf(which: string | number, limitMs = statusLimitMs): Promise<string> {
     const { api, id } = this.node(which);
     const answer = await fetch(`${api}/metrics`, {
-      headers: { Authorization: bearer(this.secrets) },
+      headers: { Authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN) },
       signal: AbortSignal.timeout(limitMs),
     });
     if (!answer.ok) throw new Error(`${id} says nothing at /metrics: ${answer.status}`);
