@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startDepositor } from "./support/depositor.ts";
+import { HttpClient } from "../s3/support/http-client.ts";
+import { startPerson } from "./support/person.ts";
 
 test("Command line: cp copies files and folders in the cluster, with all that is said of them", async () => {
-  const { client, run } = await startDepositor();
+  const { client, run } = await startPerson();
   const said = { contentType: "text/x-cat", description: "the cat", sourceModifiedAt: "2020-02-03T04:05:06.789Z" };
   await client.put("photos/cat", "miaow", { ...said, replicas: 1 });
   await client.put("photos/deep/dog", "woof");
@@ -23,7 +24,7 @@ test("Command line: cp copies files and folders in the cluster, with all that is
 });
 
 test("Library: a copy honours the conditions of both files, and counts once", async () => {
-  const { client } = await startDepositor();
+  const { client } = await startPerson();
   const first = await client.put("a", "first");
   const other = await client.put("b", "other");
   const isRefused = { slug: "precondition-failed" };
@@ -36,7 +37,8 @@ test("Library: a copy honours the conditions of both files, and counts once", as
 });
 
 test("HTTP: a repeated copy gets its first answer, whatever became of the source; a key reads and writes only what it may", async () => {
-  const { client, door } = await startDepositor();
+  const { api, client } = await startPerson();
+  const door = await HttpClient.open(api.cluster, 0);
   await client.put("a", "first");
   await client.put("private/a", "private");
   const copy = (from: string, to: string, as?: { clientId: string; secret: string }) =>

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { HttpClient } from "../s3/support/http-client.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
-import { runDeposito } from "../support/run-deposito.ts";
+import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 test("Command line: put by a key that only adds deposits what is new, also beside files of another count", async (t) => {
@@ -12,13 +12,7 @@ test("Command line: put by a key that only adds deposits what is new, also besid
   const door = await HttpClient.open(cluster, 0);
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
   const { key, secret } = await cluster.node(0).depot.addKey(cluster.grant, terms);
-  const environment = {
-    DEPOSITO_ENDPOINTS: `http://127.0.0.1:${door.port}`,
-    DEPOSITO_CLIENT_ID: key.keyId,
-    DEPOSITO_CLIENT_SECRET: secret,
-    DEPOSITO_PROFILES: "none",
-    LC_ALL: "C",
-  };
+  const environment = environmentOf([`http://127.0.0.1:${door.port}`], { clientId: key.keyId, secret });
   const folder = temporaryFolder(t);
   mkdirSync(join(folder, "backup"));
   const put = async (name: string, ...more: string[]) => {

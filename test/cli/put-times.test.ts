@@ -6,12 +6,11 @@ import { silentBoard } from "../../cli/progress.ts";
 import { Session } from "../../cli/session.ts";
 import { upward } from "../../cli/sync/up.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import { startDepositor } from "./support/depositor.ts";
 import { startPerson } from "./support/person.ts";
 
 test("Command line: put keeps the times and permissions of files, also of those whose bytes are there already", async (t) => {
   const folder = temporaryFolder(t);
-  const { client, run } = await startDepositor();
+  const { client, run } = await startPerson();
   mkdirSync(join(folder, "tools"));
   const sizes = { "large.txt": 400_000, "small.txt": 10 };
   const touch = (time: string, mode: number) => {

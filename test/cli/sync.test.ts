@@ -16,7 +16,7 @@ import {
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryFolder } from "../support/serve.ts";
-import { startDepositor } from "./support/depositor.ts";
+import { startPerson } from "./support/person.ts";
 
 /** Long ago, so that no file is read twice for having just been written. */
 const longAgo = new Date("2020-02-03T04:05:06.789Z");
@@ -37,7 +37,7 @@ function contentOf(folder: string): Record<string, string> {
 }
 
 async function start(t: TestContext) {
-  const person = await startDepositor();
+  const person = await startPerson();
   const folder = temporaryFolder(t);
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await person.run(["sync", ...args], { folder });

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { bundled } from "../support/node-bundle.ts";
-import { runDeposito } from "../support/run-deposito.ts";
+import { environmentOf, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const count = 400;
@@ -18,13 +18,10 @@ test("Sync: with a node killed in the middle, both ways, everything is there in 
   const folder = temporaryFolder(t);
   mkdirSync(join(folder, "here"));
   for (let at = 0; at < count; at++) writeFileSync(join(folder, "here", `${at}`), `file ${at} `.repeat(at));
-  const environment = {
-    DEPOSITO_ENDPOINTS: cluster.members.map(({ api }) => api).join(","),
-    DEPOSITO_CLIENT_ID: credentials.clientId,
-    DEPOSITO_CLIENT_SECRET: credentials.secret,
-    DEPOSITO_PROFILES: "none",
-    LC_ALL: "C",
-  };
+  const environment = environmentOf(
+    cluster.members.map(({ api }) => api),
+    credentials,
+  );
   for (const [way, victim] of [
     [["./here", "x/"], "n1"],
     [["x/", "./back"], "n2"],

@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import type { Credentials } from "../../cli/local/cluster-api.ts";
 import { hangsMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
 
@@ -14,6 +15,17 @@ export interface RunIn {
   readonly folder?: string;
   /** Its standard input, which is empty if left out. */
   readonly input?: string;
+}
+
+/** Makes commands ask these nodes as this client, in English and without a profile. */
+export function environmentOf(endpoints: readonly string[], { clientId, secret }: Credentials): Record<string, string> {
+  return {
+    DEPOSITO_ENDPOINTS: endpoints.join(","),
+    DEPOSITO_CLIENT_ID: clientId,
+    DEPOSITO_CLIENT_SECRET: secret,
+    DEPOSITO_PROFILES: "none",
+    LC_ALL: "C",
+  };
 }
 
 /** Runs one `deposito` command to its end; a signal, or one that hangs, is an error. */

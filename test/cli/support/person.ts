@@ -1,6 +1,6 @@
 import { DepositoClient } from "../../../client/index.ts";
 import { type RunningApi, startApi } from "../../api/support/running-api.ts";
-import { type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
+import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 
 /** A person at the command line, with nodes in this process. */
 export interface Person {
@@ -13,13 +13,7 @@ export interface Person {
 export async function startPerson(): Promise<Person> {
   const api = await startApi();
   const endpoint = `http://127.0.0.1:${api.port}`;
-  const environment = {
-    DEPOSITO_ENDPOINTS: endpoint,
-    DEPOSITO_CLIENT_ID: api.client.clientId,
-    DEPOSITO_CLIENT_SECRET: api.client.secret,
-    DEPOSITO_PROFILES: "none",
-    LC_ALL: "C",
-  };
+  const environment = environmentOf([endpoint], api.client);
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
   return { api, client, environment, run: (args, where) => runDeposito(args, environment, where) };
 }
