@@ -1,15 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoClient } from "../../client/index.ts";
-import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 test("Console: the details of a file stay inside the window, at the end of a long list and on a phone", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { api } = cluster.node("n1");
-  const credentials = await DepositoClient.register({ endpoints: [api] });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const { browser, api, credentials, client } = await startLoneNode(t);
   const names = Array.from({ length: 40 }, (_, at) => `file-${10 + at}`);
   await Promise.all(names.map((name) => client.put(name, "text\n".repeat(100), { replicas: 1 })));
   for (const [width, height] of [

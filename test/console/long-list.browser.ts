@@ -1,17 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 const files = 20_000;
 const folders = 5000;
 
 test("Console: a folder with thousands of files and folders", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { credentials } = await cluster.registerClient();
-  const visitor = await Visitor.come(browser, cluster.node("n1").api, {}, "/console#/files/");
+  const { browser, api, credentials } = await startLoneNode(t);
+  const visitor = await Visitor.come(browser, api, {}, "/console#/files/");
   const { page } = visitor;
   await answerLists(page);
   await visitor.signInAsClient(credentials);

@@ -1,15 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoClient } from "../../client/index.ts";
-import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import type { Browser } from "playwright-core";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 test("Console: marks and control characters in names and labels are seen as what they are, everywhere", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { api } = cluster.node("n1");
-  const credentials = await DepositoClient.register({ endpoints: [api], label: "me\u001b[31m\u202eadmin" });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const { browser, api, credentials, client } = await startLoneNode(t, { label: "me\u001b[31m\u202eadmin" });
   const [folder, file] = ["year\u202e6202", "photo\u202egnp.exe"];
   await client.put(`${folder}/${file}`, "not a picture", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
@@ -37,11 +33,7 @@ test("Console: marks and control characters in names and labels are seen as what
 });
 
 test("Console: a folder that an S3 program has made is empty until a file is in it", async (t) => {
-  const browser = await openBrowser(t);
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { api } = cluster.node("n1");
-  const credentials = await DepositoClient.register({ endpoints: [api] });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const { browser, api, credentials, client } = await startLoneNode(t);
   await client.put("made/", "", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
   await page.getByRole("link", { name: "made/" }).click();
@@ -52,7 +44,7 @@ test("Console: a folder that an S3 program has made is empty until a file is in 
 });
 
 async function signedIn(
-  browser: Awaited<ReturnType<typeof openBrowser>>,
+  browser: Browser,
   api: string,
   credentials: Parameters<Visitor["signInAsClient"]>[0],
 ): Promise<Visitor> {

@@ -1,15 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { startCluster } from "../support/cluster.ts";
-import { openBrowser } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
 
 test("Files at their own address: a browser plays, shows and reads them as what they are", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { credentials } = await cluster.registerClient();
+  const { browser, api, credentials } = await startLoneNode(t);
   const { clientId, secret } = credentials;
-  const { api } = cluster.node("n1");
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
   const page = await browser.newPage({ httpCredentials: { username: clientId, password: secret } });
   const deposit = async (name: string, body: string | Uint8Array<ArrayBuffer>, type?: string) => {

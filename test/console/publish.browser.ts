@@ -1,25 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoClient } from "../../client/index.ts";
-import { startCluster } from "../support/cluster.ts";
-import { freePorts } from "../support/free-ports.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 test("Console: a folder is shown to everyone, and to nobody else any more", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const [port = 0] = await freePorts(1);
-  const s3 = { host: "127.0.0.1", port };
-  const cluster = await startCluster(t, { nodes: 1, shape: (nodes) => nodes.map((node) => ({ ...node, s3 })) });
-  const { api } = cluster.node("n1");
-  const credentials = await DepositoClient.register({ endpoints: [api] });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const { browser, api, s3Port, credentials, client } = await startLoneNode(t, { speaksS3: true });
   for (const name of ["My site/index.html", "My site/old/a.txt", "photos/cat.jpg"])
     await client.put(name, `<h1>${name}</h1>`, { replicas: 1, contentType: "text/html" });
   const visitor = await Visitor.come(browser, api, {}, "/console#/files/My site/");
   await visitor.signInAsClient(credentials);
   const { page } = visitor;
   const dialog = page.getByRole("dialog");
-  const address = `http://127.0.0.1:${port}/my-site/`;
+  const address = `http://127.0.0.1:${s3Port}/my-site/`;
 
   await t.test("under a public name, as a website with its pages", async () => {
     await page.getByRole("button", { name: "Publish" }).click();

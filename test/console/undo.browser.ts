@@ -1,16 +1,11 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { DepositoClient } from "../../client/index.ts";
-import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 test("Console: many files and folders at once", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const cluster = await startCluster(t, { nodes: 1 });
-  const { api } = cluster.node("n1");
-  const credentials = await DepositoClient.register({ endpoints: [api] });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const { browser, api, credentials, client } = await startLoneNode(t);
   const names = ["docs/a.txt", "docs/old/b.txt", "docs/old/c.txt", "keep.txt"];
   for (const name of names) await client.put(name, name, { replicas: 1 });
   const left = async () => (await client.page()).records.map(({ name }) => name);

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepositoClient } from "../../client/index.ts";
-import { startCluster } from "../support/cluster.ts";
-import { freePorts } from "../support/free-ports.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { startLoneNode } from "./support/lone-node.ts";
+import { Visitor } from "./support/visitor.ts";
 
 /** One empty page. */
 const pdf = `%PDF-1.4
@@ -14,14 +12,8 @@ trailer <</Root 1 0 R>>
 %%EOF`;
 
 test("Console: files are viewed one after the other, and what is played or read comes from another origin", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const [s3Port = 0] = await freePorts(1);
-  const shape = { s3: { host: "127.0.0.1", port: s3Port } };
-  const cluster = await startCluster(t, { nodes: 1, shape: (nodes) => nodes.map((node) => ({ ...node, ...shape })) });
-  const { api } = cluster.node("n1");
+  const { browser, api, s3Port, credentials, client } = await startLoneNode(t, { speaksS3: true });
   const s3 = `http://127.0.0.1:${s3Port}`;
-  const credentials = await DepositoClient.register({ endpoints: [api] });
-  const client = new DepositoClient({ endpoints: [api], ...credentials });
   const put = (name: string, bytes: string | Uint8Array, contentType: string) =>
     client.put(name, bytes, { replicas: 1, contentType });
   await put("1.txt", "the first", "text/plain");
