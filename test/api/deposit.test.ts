@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { describe, test } from "node:test";
 import { depositAnswer } from "../../client/wire.ts";
+import { sha256Of } from "../support/sha256.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection } from "./support/raw-http.ts";
 import { newClient, startApi } from "./support/running-api.ts";
@@ -21,14 +21,14 @@ describe("PUT /v1/files/{name}", async () => {
     assert.equal(answer.outcome, "created");
     assert.equal(answer.name, "photos/bär one.txt");
     assert.equal(answer.size, 5);
-    assert.equal(answer.sha256, sha256("bytes"));
+    assert.equal(answer.sha256, sha256Of("bytes"));
     assert.equal(answer.contentType, "text/plain");
     assert.equal(answer.replicas, 3);
     assert.deepEqual(
       answer.placement.map(({ state }) => state),
       ["present", "present", "present"],
     );
-    assert.equal(reply.headers["etag"], `"${sha256("bytes")}"`);
+    assert.equal(reply.headers["etag"], `"${sha256Of("bytes")}"`);
     assert.equal(reply.headers["location"], "/v1/files/photos/b%C3%A4r%20one.txt");
   });
 
@@ -84,11 +84,11 @@ describe("PUT /v1/files/{name}", async () => {
     const reply = await connection.reply();
     connection.socket.destroy();
     assert.equal(reply.status, 201);
-    assert.equal(JSON.parse(reply.text).sha256, sha256(bytes));
+    assert.equal(JSON.parse(reply.text).sha256, sha256Of(bytes));
   });
 
   test("a right Repr-Digest is accepted, repeated fields with the same digest and unknown algorithms beside it too", async () => {
-    const digest = `sha-256=:${Buffer.from(sha256("digested"), "hex").toString("base64")}:`;
+    const digest = `sha-256=:${Buffer.from(sha256Of("digested"), "hex").toString("base64")}:`;
     for (const field of [digest, `${digest}, ${digest}`, `adler=:AAAA:, ${digest}`]) {
       const reply = await put("digested").set("Repr-Digest", field).send("digested");
       assert.ok(reply.ok, `${field}: ${reply.text}`);
@@ -100,13 +100,13 @@ describe("PUT /v1/files/{name}", async () => {
       .set("Repr-Digest", `sha-256=:${Buffer.alloc(32).toString("base64")}:`)
       .send("bytes");
     const detail = assertProblem(reply, "digest-mismatch");
-    assert.ok(detail.includes("0".repeat(64)) && detail.includes(sha256("bytes")));
+    assert.ok(detail.includes("0".repeat(64)) && detail.includes(sha256Of("bytes")));
     assertProblem(await http.get("/v1/files/wrong-digest").set("Authorization", client.basic), "file-not-found");
   });
 
   test("a wrong Content-Digest is refused as well, and so are two digests that contradict each other", async () => {
     const [right, wrong] = ["bytes", "other"].map(
-      (text) => `sha-256=:${Buffer.from(sha256(text), "hex").toString("base64")}:`,
+      (text) => `sha-256=:${Buffer.from(sha256Of(text), "hex").toString("base64")}:`,
     );
     const digests = (fields: Readonly<Record<string, string>>) => put("content-digest").set(fields).send("bytes");
     assertProblem(await digests({ "Content-Digest": `${wrong}` }), "digest-mismatch");
@@ -115,7 +115,7 @@ describe("PUT /v1/files/{name}", async () => {
   });
 
   test("preconditions: create only, replace what was seen, and 412 otherwise", async () => {
-    const tag = (text: string) => `"${sha256(text)}"`;
+    const tag = (text: string) => `"${sha256Of(text)}"`;
     assert.equal((await put("conditional").set("If-None-Match", "*").send("one")).status, 201);
     assertProblem(await put("conditional").set("If-None-Match", "*").send("two"), "precondition-failed");
     assertProblem(await put("conditional").set("If-Match", tag("two")).send("two"), "precondition-failed");
@@ -143,7 +143,7 @@ describe("PUT /v1/files/{name}", async () => {
   });
 
   test("the tag that a proxy gave its client replaces the file that it was of, and no other", async () => {
-    const tag = `W/"${sha256("seen")}"`;
+    const tag = `W/"${sha256Of("seen")}"`;
     await put("through-nginx").send("seen");
     assert.equal((await put("through-nginx").set("If-Match", tag).send("next")).status, 200);
     assertProblem(await put("through-nginx").set("If-Match", tag).send("late"), "precondition-failed");
@@ -169,7 +169,7 @@ describe("PUT with Expect: 100-continue", async () => {
       "Expect: 100-continue",
       ...lines,
     );
-  const digest = `Repr-Digest: sha-256=:${Buffer.from(sha256("hello"), "hex").toString("base64")}:`;
+  const digest = `Repr-Digest: sha-256=:${Buffer.from(sha256Of("hello"), "hex").toString("base64")}:`;
 
   test("a body that is wanted is asked for, then stored", async () => {
     const connection = await RawConnection.open(api.port);
@@ -202,7 +202,3 @@ describe("PUT with Expect: 100-continue", async () => {
     });
   }
 });
-
-function sha256(bytes: string | Uint8Array): string {
-  return createHash("sha256").update(bytes).digest("hex");
-}

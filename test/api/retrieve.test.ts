@@ -7,12 +7,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoError } from "../../node/base/errors.ts";
 import { lastModifiedMs } from "../../node/door/conditions.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { sha256Of } from "../support/sha256.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection } from "./support/raw-http.ts";
 import { startApi } from "./support/running-api.ts";
 
 const bytes = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251));
-const tagOf = (data: Buffer | string) => `"${createHash("sha256").update(data).digest("hex")}"`;
+const tagOf = (data: Buffer | string) => `"${sha256Of(data)}"`;
 const tag = tagOf(bytes);
 
 describe("GET and HEAD /v1/files/{name}", async () => {

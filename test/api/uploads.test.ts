@@ -7,6 +7,7 @@ import { minFreeBytes } from "../support/depot-cluster.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { sendInParts } from "../support/send-in-parts.ts";
+import { sha256Of } from "../support/sha256.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection, rawRequest } from "./support/raw-http.ts";
 import { newClient, startApi, type TestClient } from "./support/running-api.ts";
@@ -49,13 +50,13 @@ describe("/v1/uploads", async () => {
 
   test("a file that tus-js-client sends in parts is deposited as its metadata says, and the last answer tells the outcome", async () => {
     const bytes = randomBytes(1_000_000);
-    const metadata = { name: "in/parts", contentType: "image/png", replicas: "3", sha256: sha256(bytes) };
+    const metadata = { name: "in/parts", contentType: "image/png", replicas: "3", sha256: sha256Of(bytes) };
     const last = await sendInParts(bytes, { api: url, authorization: client.basic, metadata, partBytes: 300_000 });
     assert.equal(last.getHeader("Deposito-Outcome"), "created");
-    assert.equal(last.getHeader("ETag"), `"${sha256(bytes)}"`);
+    assert.equal(last.getHeader("ETag"), `"${sha256Of(bytes)}"`);
     assert.equal(last.getHeader("Content-Location"), "/v1/files/in/parts");
     const { body: record } = await http.get("/v1/records/in/parts").set("Authorization", client.basic);
-    assert.deepEqual([record.contentType, record.replicas, record.sha256], ["image/png", 3, sha256(bytes)]);
+    assert.deepEqual([record.contentType, record.replicas, record.sha256], ["image/png", 3, sha256Of(bytes)]);
     assert.equal(last.getHeader("Deposito-Version"), String(record.version));
     assert.ok(bytes.equals(await stored("in/parts")));
   });
@@ -263,7 +264,7 @@ describe("/v1/uploads", async () => {
 
   test("a connection may break at any byte: what came before is kept, and the rest completes the file", async () => {
     const bytes = randomBytes(400_000);
-    const upload = await begun(bytes.length, { name: "broken", sha256: sha256(bytes) });
+    const upload = await begun(bytes.length, { name: "broken", sha256: sha256Of(bytes) });
     let offset = 0;
     for (const sentBytes of [0, 1, 4095, 65_536, 100_001, 17]) {
       const connection = await RawConnection.open(api.port);
@@ -299,7 +300,7 @@ describe("/v1/uploads", async () => {
   });
 
   test("a wrong digest and a failed precondition are the outcome, told again to who asks; nothing is stored", async () => {
-    const wrong = await begun(4, { name: "wrong", sha256: sha256("other") });
+    const wrong = await begun(4, { name: "wrong", sha256: sha256Of("other") });
     assertProblem(await part(wrong, 0, "four"), "digest-mismatch");
     assert.equal((await look(wrong)).status, 422);
     await assert.rejects(stored("wrong"), { code: "file-not-found" });
@@ -514,8 +515,4 @@ function encoded(metadata: Record<string, string>): string {
   return Object.entries(metadata)
     .map(([key, value]) => `${key} ${Buffer.from(value).toString("base64")}`)
     .join(",");
-}
-
-function sha256(bytes: string | Buffer): string {
-  return createHash("sha256").update(bytes).digest("hex");
 }

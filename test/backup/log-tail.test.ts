@@ -4,7 +4,9 @@ import { describe, test } from "node:test";
 import { withLogTail } from "../../node/backup/log-tail.ts";
 import { logIndex, newClientId, term } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply.ts";
+import { keyAfter } from "../../node/catalog/keys.ts";
 import { readClient } from "../../node/catalog/tables.ts";
+import type { CatalogReader } from "../../node/catalog/types.ts";
 import type { LogStore } from "../../node/storage/types.ts";
 import { deposit, nodes, remove, TestCatalog } from "../catalog/fixture.ts";
 import { commandEntry, groupOf, registerClient, temporaryFolder, withDisk } from "../consensus/support/node-disk.ts";
@@ -17,6 +19,19 @@ function logOf(entries: ReturnType<typeof commandEntry>[]): LogStore {
     read: async (from: number, maxBytes: number) =>
       entries.filter(({ index }) => index >= from).slice(0, Math.max(1, maxBytes >> 18)),
   } as Partial<LogStore> as LogStore;
+}
+
+/** All rows of the range, read `limit` at a time. */
+async function inPages(catalog: CatalogReader, range: Parameters<CatalogReader["range"]>[0]) {
+  const rows = [];
+  for (let { from } = range; ; ) {
+    const page = await catalog.range({ ...range, from });
+    assert.ok(page.length <= range.limit);
+    rows.push(...page);
+    const last = page.at(-1);
+    if (last === undefined || page.length < range.limit) return rows;
+    from = keyAfter(last.key);
+  }
 }
 
 describe("the catalog of a node that does not run", () => {
@@ -52,20 +67,10 @@ describe("the catalog of a node that does not run", () => {
       founded.apply(remove({ name: `f${at}` }));
     }
     const tail = await withLogTail(catalog, logOf(entries));
-    const pages = [];
-    for (const limit of [3, 1000]) {
-      const rows = [];
-      for (let from: Uint8Array = Buffer.of(0x30); ; ) {
-        const page = await tail.range({ from, before: Buffer.of(0x31), limit });
-        rows.push(...page);
-        const last = page.at(-1);
-        if (last === undefined || page.length < limit) break;
-        from = Buffer.concat([last.key, Buffer.of(0)]);
-      }
-      pages.push(rows);
-    }
-    assert.equal(pages[0]?.length, 20);
-    assert.deepEqual(pages[0], pages[1]);
+    const files = { from: Buffer.of(0x30), before: Buffer.of(0x31) };
+    const rows = await inPages(tail, { ...files, limit: 3 });
+    assert.equal(rows.length, 20);
+    assert.deepEqual(rows, await inPages(tail, { ...files, limit: 1000 }));
   });
 
   test("is read in pages that hold changed and new rows, each once and in order", async () => {
@@ -77,17 +82,7 @@ describe("the catalog of a node that does not run", () => {
     const tail = await withLogTail(catalog, logOf(entries));
     assert.equal(readMeta(tail).applied.index, logIndex(meta.applied.index + 500));
     const bounds = { from: Buffer.of(0), before: Buffer.of(0xff) };
-    for (const limit of [1, 7, 256]) {
-      const rows = [];
-      for (let from: Uint8Array = bounds.from; ; ) {
-        const page = await tail.range({ ...bounds, from, limit });
-        assert.ok(page.length <= limit);
-        rows.push(...page);
-        const last = page.at(-1);
-        if (last === undefined || page.length < limit) break;
-        from = Buffer.concat([last.key, Buffer.of(0)]);
-      }
-      assert.deepEqual(rows, await rowsOf(expected), `pages of ${limit}`);
-    }
+    for (const limit of [1, 7, 256])
+      assert.deepEqual(await inPages(tail, { ...bounds, limit }), await rowsOf(expected), `pages of ${limit}`);
   });
 });

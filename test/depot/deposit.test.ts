@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { hash } from "node:crypto";
 import { test } from "node:test";
-import type { Sha256 } from "../../node/base/ids.ts";
 import { passing } from "../../node/base/passing-bytes.ts";
 import { chunksOf, DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 import { unreachable } from "../support/in-process-peers.ts";
+import { sha256Of } from "../support/sha256.ts";
 
 const cluster = await DepotCluster.start({ nodes: 3, limits: { maxFileBytes: 10_000_000 } });
 
@@ -20,7 +19,7 @@ for (const sizeBytes of sizes) {
       const { outcome, record } = await cluster.deposit(1, name, bytes, { replicas: 2, ...more });
       assert.equal(outcome, "created");
       assert.equal(record.blob.sizeBytes, sizeBytes);
-      assert.equal(record.blob.sha256, sha256(bytes));
+      assert.equal(record.blob.sha256, sha256Of(bytes));
       assert.deepEqual(
         record.holders.map(({ state }) => state),
         ["present", "present"],
@@ -86,7 +85,7 @@ test("Deposit: identical bytes are answered before a waiting client sends them",
   for (const declaredBytes of [bytes.length, undefined]) {
     const { outcome } = await cluster.deposit(2, "expected", bytes, {
       declaredBytes,
-      declaredSha256: sha256(bytes),
+      declaredSha256: sha256Of(bytes),
       bodyAwaited: true,
       body: unreadable(),
       wantBody: () => assert.fail("the body was asked for"),
@@ -99,7 +98,7 @@ test("Deposit: a waiting client is asked exactly once for bytes that do not stan
   const bytes = someBytes(500_000);
   let asked = 0;
   const { outcome } = await cluster.deposit(2, "asked", bytes, {
-    declaredSha256: sha256(bytes),
+    declaredSha256: sha256Of(bytes),
     bodyAwaited: true,
     wantBody: () => {
       asked += 1;
@@ -112,7 +111,7 @@ test("Deposit: a waiting client is asked exactly once for bytes that do not stan
 test("Deposit: a digest that stands there does not cover up a body that has another", async () => {
   const bytes = someBytes(1000);
   await cluster.deposit(0, "stale-digest", bytes);
-  await assert.rejects(cluster.deposit(0, "stale-digest", someBytes(1000), { declaredSha256: sha256(bytes) }), {
+  await assert.rejects(cluster.deposit(0, "stale-digest", someBytes(1000), { declaredSha256: sha256Of(bytes) }), {
     code: "digest-mismatch",
   });
 });
@@ -122,7 +121,7 @@ test("Deposit: a wrong digest or size keeps nothing, small or large", async () =
     const bytes = someBytes(sizeBytes);
     const before = await cluster.blobCount();
     const refused = (more: Parameters<DepotCluster["deposit"]>[3]) => cluster.deposit(0, "wrong", bytes, more);
-    await assert.rejects(refused({ declaredSha256: sha256(someBytes(1)) }), { code: "digest-mismatch" });
+    await assert.rejects(refused({ declaredSha256: sha256Of(someBytes(1)) }), { code: "digest-mismatch" });
     await assert.rejects(refused({ declaredBytes: sizeBytes + 1 }), { code: "size-mismatch" });
     await assert.rejects(refused({ declaredBytes: sizeBytes - 1 }), { code: "size-mismatch" });
     assert.equal(await cluster.blobCount(), before);
@@ -310,10 +309,6 @@ test("Deposit: a client that is not registered is refused and leaves nothing", a
   });
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
-
-function sha256(bytes: Uint8Array): Sha256 {
-  return hash("sha256", bytes) as Sha256;
-}
 
 async function* unreadable(): AsyncGenerator<Uint8Array> {
   yield assert.fail("the body was read");

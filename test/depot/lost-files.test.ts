@@ -1,11 +1,11 @@
 /** A file whose last replica is given up is lost for every verb, and the same bytes bring it back. */
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { type ClientId, logIndex, type NodeId, newClientId, type Sha256 } from "../../node/base/ids.ts";
+import { type ClientId, logIndex, type NodeId, newClientId } from "../../node/base/ids.ts";
 import type { FilePlace } from "../../node/depot/types.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
+import { sha256Of } from "../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
   test(`Lost: a file of ${sizeBytes} B is out of reach with its node, lost once that is given up, and safe when deposited again`, async () => {
@@ -29,7 +29,7 @@ for (const sizeBytes of [1000, 400_000])
     while (!(await depot.clusterStatus()).risk.isExact);
     const { short, atRisk, unreadable, lost } = (await depot.clusterStatus()).risk;
     assert.deepEqual([short, atRisk, unreadable, lost], [1, 0, 1, 1]);
-    const declaredSha256 = createHash("sha256").update(bytes).digest("hex") as Sha256;
+    const declaredSha256 = sha256Of(bytes);
     await cluster.deposit(door, "only", bytes, { bodyAwaited: true, declaredSha256 });
     assert.deepEqual(await standing(), ["safe", undefined]);
     assert.ok((await cluster.retrieve(door, "only")).equals(bytes));

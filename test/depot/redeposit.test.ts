@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import type { Sha256 } from "../../node/base/ids.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
+import { sha256Of } from "../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
   for (const replicas of [1, 2])
@@ -17,7 +17,7 @@ for (const sizeBytes of [1000, 400_000])
         for (const at of dead) cluster.takeDown(at);
         const door = [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no door");
         await assert.rejects(cluster.retrieve(door, "again"), { code: "not-enough-nodes" });
-        const declaredSha256 = createHash("sha256").update(bytes).digest("hex") as Sha256;
+        const declaredSha256 = sha256Of(bytes);
         const answer = await cluster.deposit(door, "again", bytes, { replicas, bodyAwaited, declaredSha256 });
         assert.equal(answer.outcome, "unchanged");
         assert.equal(answer.record.version, record.version);
@@ -68,7 +68,7 @@ test("Deposit: identical bytes that a holder has are neither asked for nor store
   for (const sizeBytes of [1000, 400_000]) {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, `f${sizeBytes}`, bytes, { replicas: 1 });
-    const declaredSha256 = createHash("sha256").update(bytes).digest("hex") as Sha256;
+    const declaredSha256 = sha256Of(bytes);
     for (const at of [0, 1, 2]) {
       const wantBody = () => assert.fail("the body was asked for");
       const awaited = { bodyAwaited: true, declaredSha256, wantBody };

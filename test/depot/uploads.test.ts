@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
-import { nodeOfUpload, parseSha256, type UploadId } from "../../node/base/ids.ts";
+import { nodeOfUpload, type UploadId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readMember } from "../../node/catalog/tables.ts";
 import type { Preconditions } from "../../node/catalog/types.ts";
@@ -12,6 +12,7 @@ import type { UploadState } from "../../node/storage/uploads/upload-holder.ts";
 import type { UploadFacts } from "../../node/storage/uploads/upload-record.ts";
 import { flipByte } from "../storage/test-disks.ts";
 import { chunksOf, DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../support/depot-cluster.ts";
+import { sha256Of } from "../support/sha256.ts";
 
 const cluster = await DepotCluster.start({ nodes: 3 });
 afterEach(() => {
@@ -219,7 +220,7 @@ test("Upload: another file that took the name meanwhile is not mistaken for it",
 
 test("Upload: with the digest announced, bytes that are there already are not stored again", async () => {
   const bytes = someBytes(300_000);
-  const sha256 = parseSha256(createHash("sha256").update(bytes).digest("hex"));
+  const sha256 = sha256Of(bytes);
   await cluster.deposit(0, "same", bytes);
   const blobsBefore = await cluster.blobCount();
   cluster.calls.length = 0;
@@ -234,7 +235,7 @@ test("Upload: with the digest announced, bytes that are there already are not st
 
 test("Upload: a digest that stands there does not cover up bytes that have another", async () => {
   const bytes = someBytes(1000);
-  const sha256 = parseSha256(createHash("sha256").update(bytes).digest("hex"));
+  const sha256 = sha256Of(bytes);
   await cluster.deposit(0, "covered", bytes);
   const { end } = await append(0, await begin(0, "covered", bytes.length, { sha256 }), 0, someBytes(1000));
   assert.equal(end?.type === "refused" && end.code, "digest-mismatch");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { sha256Of } from "../support/sha256.ts";
 import { uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 
@@ -40,7 +40,7 @@ test("S3: the tags of an object are changed only where the conditions of the req
 
 test("S3: a download goes on by either tag of its object, as every other condition holds by either", async () => {
   const { etag } = (await door.ask("PUT", "/photos/resumed", { body: "the bytes" })).headers;
-  const ofBytes = `"${createHash("sha256").update("the bytes").digest("hex")}"`;
+  const ofBytes = `"${sha256Of("the bytes")}"`;
   const rest = async (tag: string) =>
     (await door.ask("GET", "/photos/resumed", { headers: { range: "bytes=4-", "if-range": tag } })).text;
   assert.deepEqual([await rest(String(etag)), await rest(ofBytes)], ["bytes", "bytes"]);

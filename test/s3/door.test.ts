@@ -8,6 +8,7 @@ import { hiddenMark, parseFileName } from "../../node/catalog/names.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
+import { sha256Of } from "../support/sha256.ts";
 import { elements, uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 import { type Answer, S3Client } from "./support/s3-client.ts";
@@ -553,7 +554,7 @@ test("S3: what is not there never passes for a plain read or write", async () =>
 });
 
 test("S3: a body that is not what was signed or summed leaves nothing", async () => {
-  const wrong = createHash("sha256").update("other").digest("hex");
+  const wrong = sha256Of("other");
   const cases = [
     [{ "x-amz-content-sha256": wrong }, "XAmzContentSHA256Mismatch"],
     [{ "content-md5": createHash("md5").update("other").digest("base64") }, "BadDigest"],
@@ -683,7 +684,7 @@ async function putByLink(path: string, headers: Readonly<Record<string, string>>
     `&X-Amz-Date=${signedAt}&X-Amz-Expires=60&X-Amz-SignedHeaders=host`;
   const host = `127.0.0.1:${door.port}`;
   const signed = ["PUT", path, query, `host:${host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
-  const text = ["AWS4-HMAC-SHA256", signedAt, credential, createHash("sha256").update(signed).digest("hex")].join("\n");
+  const text = ["AWS4-HMAC-SHA256", signedAt, credential, sha256Of(signed)].join("\n");
   const url = `http://${host}${path}?${query}&X-Amz-Signature=${signPolicy(cluster.secret, scope, text)}${more}`;
   const answer = await fetch(url, { method: "PUT", headers, body: "by link" });
   await answer.body?.cancel();

@@ -1,4 +1,4 @@
-import { hash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
@@ -12,7 +12,6 @@ import {
   newCommandId,
   newIncarnation,
   type ReplicaCount,
-  type Sha256,
   staged,
   term,
 } from "../../node/base/ids.ts";
@@ -28,6 +27,7 @@ import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { CatalogStore, DataDirectory, LogStore } from "../../node/storage/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { ReplicasPutThere } from "./replicas-on-disk.ts";
+import { sha256Of } from "./sha256.ts";
 
 const entriesPerWrite = 256;
 const writesPerSync = 100;
@@ -207,8 +207,4 @@ function writeReplicas(command: Command, replicasOf: ReadonlyMap<NodeId, Replica
   if (command.type !== "deposit" || command.blobId === undefined) return;
   const { name, copies, blobId } = command;
   for (const { node, staged } of copies) replicasOf.get(node)?.put({ ...command, blobId, staged }, Buffer.from(name));
-}
-
-function sha256Of(bytes: Uint8Array): Sha256 {
-  return hash("sha256", bytes, "hex") as Sha256;
 }
