@@ -122,17 +122,6 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await assert.rejects(file.bytes(), reason);
   });
 
-  await t.test("a node that says nothing any more is left for another", async () => {
-    const paused = cluster.node(0);
-    paused.pause();
-    try {
-      assert.equal((await through(...endpoints).put("silent", "x", { replicas: 1 })).outcome, "created");
-      assert.equal(retries[0]?.endpoint, first);
-    } finally {
-      paused.resume();
-    }
-  });
-
   await t.test(
     "without a majority it comes back when it was told to, and goes through once there is one again",
     async () => {

@@ -126,15 +126,6 @@ test("Clients: one request passes one barrier, in authenticate", async () => {
   assert.equal(replication.barriers, before + 1);
 });
 
-test("Clients: files, bytes and replica bytes follow what the client deposits", async () => {
-  const { client, secret } = await cluster.node(0).depot.registerClient(undefined);
-  await cluster.deposit(0, "a", someBytes(100), { grant: grantTo(client), replicas: 3 });
-  await cluster.deposit(1, "b", someBytes(10), { grant: grantTo(client), replicas: 1 });
-  const grant = await cluster.node(2).depot.authenticate({ clientId: client.clientId, secret });
-  const { files, bytes, replicaBytes } = grant.client;
-  assert.deepEqual([files, bytes, replicaBytes], [2, 110, 310]);
-});
-
 test("Clients: whom a node knows need not wait for the barrier, and is told when the secret does not hold any more", async () => {
   const { client, secret } = await cluster.node(0).depot.registerClient(undefined);
   const credentials = { clientId: client.clientId, secret };

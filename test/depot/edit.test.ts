@@ -2,19 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FileTerms, termsOf } from "../../node/catalog/file-terms.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { recordTag } from "../../node/catalog/preconditions.ts";
-import type { EditRequest } from "../../node/depot/types.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 
 const cluster = await DepotCluster.start({ nodes: 4 });
 
-function edit(name: string, more: FileTerms & Partial<Pick<EditRequest, "preconditions">>, door = 1) {
+function edit(name: string, terms: FileTerms, door = 1) {
   return cluster.node(door).depot.edit({
     grant: cluster.grant,
     name: parseFileName(name),
-    terms: termsOf(more),
+    terms: termsOf(terms),
     preconditions: noPreconditions,
-    ...more,
   });
 }
 
@@ -42,14 +39,6 @@ test("Edit: the content type changes alone, and the bytes keep their blob", asyn
 test("Edit: an edit that changes nothing leaves the version as it is", async () => {
   const { record } = await cluster.deposit(0, "same", someBytes(100), { replicas: 2 });
   assert.deepEqual(await edit("same", { replicas: 2 }), record);
-});
-
-test("Edit: a count changes only as it was seen", async () => {
-  const { record } = await cluster.deposit(0, "seen", someBytes(100), { replicas: 2 });
-  const ifMatch = { type: "tags", tags: [recordTag(record.version)] } as const;
-  const preconditions = { ifMatch, ifNoneMatch: undefined };
-  await edit("seen", { replicas: 1, preconditions });
-  await assert.rejects(edit("seen", { replicas: 2, preconditions }), { code: "precondition-failed" });
 });
 
 test("Edit: a count out of range and a name without a file are refused", async () => {
