@@ -8,9 +8,10 @@ import type { ConcernedFile, Exchange } from "../../exchange.ts";
 import { fileBody } from "../../file-body.ts";
 import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { keyDescription, keyOf } from "../../headers/idempotency-key.ts";
+import { keyOf } from "../../headers/idempotency-key.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import type { WaitingLine } from "../../waiting-line.ts";
+import { repeatable } from "../descriptions.ts";
 import { refuseContentCoding } from "../json-body.ts";
 import { askedOfMany } from "../many/asked-of-many.ts";
 import { LineAnswer, linesMediaType } from "../many/line-answer.ts";
@@ -91,7 +92,7 @@ const describeIn: Description = {
     headers: z.object({
       ...termFieldsDescribed,
       "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
-      "Idempotency-Key": z.string().optional().meta({ description: keyDescription }),
+      ...repeatable.shape,
     }),
     body: {
       required: true,

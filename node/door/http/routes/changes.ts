@@ -1,4 +1,4 @@
-import { z } from "zod";
+import type { z } from "zod";
 import { type ChangeResult, type ChangesAnswer, changesAnswer, changesRequest } from "../../../../client/many-wire.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
@@ -8,10 +8,9 @@ import type { Depot } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import { termsIn } from "../../file-terms.ts";
 import { parseIfMatch, parseIfNoneMatch } from "../../headers/entity-tags.ts";
-import { keyDescription } from "../../headers/idempotency-key.ts";
 import { sendLongJson } from "../../reply.ts";
 import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
-import { documents } from "../descriptions.ts";
+import { documents, repeatable } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import { amongRefused, orRefused } from "../many/among-refused.ts";
 import { askedOfMany } from "../many/asked-of-many.ts";
@@ -34,7 +33,7 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
       summary:
         "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
       request: {
-        headers: z.object({ "Idempotency-Key": z.string().optional().meta({ description: keyDescription }) }),
+        headers: repeatable,
         body: jsonBody(changesRequest),
       },
       responses: { 200: documents("What came of each", changesAnswer) },

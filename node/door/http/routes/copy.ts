@@ -9,11 +9,10 @@ import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
 import { termsIn } from "../../file-terms.ts";
 import { matchesTag, parsePreconditions } from "../../headers/entity-tags.ts";
-import { keyDescription } from "../../headers/idempotency-key.ts";
 import { jsonHeaders, sendJson } from "../../reply.ts";
 import { answerInTime } from "../../slow-answer.ts";
 import { copiedAttributes, nothingSaid, wholeCopy } from "../../whole-copy.ts";
-import { documents, fileNameParameter, recordHeaders } from "../descriptions.ts";
+import { documents, fileNameParameter, recordHeaders, repeatable } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import { recordJson } from "../record-json.ts";
 import type { Route } from "../route.ts";
@@ -36,7 +35,7 @@ export function copyRoute(options: ApiOptions): Route {
           "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
           "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
           "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-          "Idempotency-Key": z.string().optional().meta({ description: keyDescription }),
+          ...repeatable.shape,
         }),
         body: jsonBody(copyRequest),
       },

@@ -3,9 +3,8 @@ import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { fileNameOf } from "../../exchange.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { keyDescription } from "../../headers/idempotency-key.ts";
 import { sendEmpty } from "../../reply.ts";
-import { fileNameParameter } from "../descriptions.ts";
+import { fileNameParameter, repeatable } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 import { sinceDescription } from "../unmodified-since.ts";
 
@@ -22,7 +21,7 @@ export function removeRoute({ depot }: ApiOptions): Route {
         headers: z.object({
           "If-Match": z.string().optional().meta({ description: "Delete only the file with this entity tag" }),
           "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-          "Idempotency-Key": z.string().optional().meta({ description: keyDescription }),
+          ...repeatable.shape,
         }),
       },
       responses: { 204: { description: "It is deleted" } },
