@@ -9,7 +9,6 @@ const attempts = 8;
 const retryMs = 1000;
 const readLimitMs = 10_000;
 const mendLimitMs = 30_000;
-const pageRecords = 1000;
 
 /** What the audit of one cluster saw. */
 export interface ReadAudit {
@@ -64,7 +63,7 @@ async function auditRecordsOnce(
   ledger: Ledger,
 ): Promise<RecordAudit & { readonly isAgreed: boolean }> {
   const violations: Violation[] = [];
-  const lists = await Promise.all(nodes.map((node) => recordsOf(client, node)));
+  const lists = await Promise.all(nodes.map(async (node) => (await client.allRecords(node)).map(withoutHearsay)));
   const [records = []] = lists;
   for (const [place, list] of lists.entries())
     if (JSON.stringify(list) !== JSON.stringify(records))
@@ -116,19 +115,6 @@ function expected({ possible }: LedgerEntry): string {
 
 function text(sha256: string | undefined): string {
   return sha256 === undefined ? "" : ` ${sha256.slice(0, 12)}…`;
-}
-
-/** Every record, in name order. */
-async function recordsOf(client: ApiClient, node: string): Promise<readonly RecordBody[]> {
-  const records: RecordBody[] = [];
-  for (let after: string | null | undefined; after !== null; ) {
-    const reply = await client.list(node, { limit: pageRecords, ...(after === undefined ? {} : { after }) });
-    if (reply.status !== 200) throw new Error(`${node} does not list: ${reply.status} ${reply.bytes.toString()}`);
-    const page = reply.json() as { readonly records: readonly RecordBody[]; readonly next: string | null };
-    records.push(...page.records.map(withoutHearsay));
-    after = page.next;
-  }
-  return records;
 }
 
 /** Which nodes are there, and since when a replica is verified, is not of the record: each node hears it at its own time. */

@@ -127,6 +127,13 @@ test("Codec: random bytes are refused with a code", () => {
 const id = "11111111-1111-4111-8111-111111111111";
 const digest = Buffer.alloc(32, 1);
 const uuidBytes = uuidToBytes(id);
+
+/** The fields of a deposit with a copy on each of these nodes. */
+function depositOn(...nodes: readonly string[]): readonly unknown[] {
+  const copies = nodes.map((node, at) => [node, 1, at + 1]);
+  return [uuidBytes, 1, 2, uuidBytes, "a", uuidBytes, 1, digest, null, 1, 1, copies, [], null, 1];
+}
+
 const refused: readonly (readonly [what: string, fields: readonly unknown[]])[] = [
   ["no fields", []],
   ["an unknown command", [uuidBytes, 1, 99]],
@@ -147,29 +154,7 @@ const refused: readonly (readonly [what: string, fields: readonly unknown[]])[] 
   ["a lost report with a staged number", [uuidBytes, 1, 5, "n1", 1, 4, [[1, uuidBytes, 7]]]],
   ["a made report without one", [uuidBytes, 1, 5, "n1", 1, 4, [[0, uuidBytes, null]]]],
   ["a map in the place of a list", [uuidBytes, 1, 5, "n1", 1, { length: 0 }]],
-  [
-    "two copies on one node",
-    [
-      uuidBytes,
-      1,
-      2,
-      uuidBytes,
-      "a",
-      uuidBytes,
-      1,
-      digest,
-      null,
-      1,
-      1,
-      [
-        ["n1", 1, 1],
-        ["n1", 1, 2],
-      ],
-      [],
-      null,
-      1,
-    ],
-  ],
+  ["two copies on one node", depositOn("n1", "n1")],
 ];
 for (const [what, fields] of refused) {
   test(`Codec: a proposal with ${what} is refused`, () => {
@@ -202,44 +187,18 @@ for (const [what, list] of attributesRefused) {
 }
 
 test("Codec: the refused proposals above differ from good ones in that one thing", () => {
+  const reports = [
+    [0, uuidBytes, 7],
+    [1, uuidBytes, null],
+  ];
   const good = [
     [uuidBytes, 1, 6, "n1", 1, 1],
     [uuidBytes, 1, 8, "n1", true],
     [uuidBytes, 1, 4, uuidBytes, "x", null, 1],
     [uuidBytes, 1, 1, uuidBytes, digest, 1],
     [uuidBytes, 1, 3, uuidBytes, "a", 1, null, ["n1", "n2"], null, 1],
-    [
-      uuidBytes,
-      1,
-      5,
-      "n1",
-      1,
-      4,
-      [
-        [0, uuidBytes, 7],
-        [1, uuidBytes, null],
-      ],
-    ],
-    [
-      uuidBytes,
-      1,
-      2,
-      uuidBytes,
-      "a",
-      uuidBytes,
-      1,
-      digest,
-      null,
-      1,
-      1,
-      [
-        ["n1", 1, 1],
-        ["n2", 1, 2],
-      ],
-      [],
-      null,
-      1,
-    ],
+    [uuidBytes, 1, 5, "n1", 1, 4, reports],
+    depositOn("n1", "n2"),
   ];
   for (const fields of good) assert.equal(decodeProposal(encodeFields(fields)).id, id);
 });

@@ -68,11 +68,9 @@ test("init: asks on a terminal for what was left out", async (t) => {
   const folder = temporaryFolder(t);
   const terminal = Terminal.open(t, ["init"], { folder, environment: english });
   await terminal.see("? Addresses of the machines");
-  terminal.type("10.0.0.1, 10.0.0.2");
-  terminal.press("enter");
+  terminal.enter("10.0.0.1, 10.0.0.2");
   await terminal.see("name three machines");
-  terminal.type(" 10.0.0.3");
-  terminal.press("enter");
+  terminal.enter(" 10.0.0.3");
   await terminal.see("? What starts the nodes?");
   terminal.press("enter");
   await terminal.see("systemctl enable --now deposito@n3  # on 10.0.0.3");

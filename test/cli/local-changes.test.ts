@@ -24,8 +24,7 @@ test("Command line: get asks before it replaces files with other bytes, and in s
   assert.deepEqual([await declined.exited, textOf("notes/a")], [0, "changed here"]);
   const agreed = Terminal.open(t, ["get", "notes/"], { environment, folder });
   await agreed.see("Replace it?");
-  agreed.type("y");
-  agreed.press("enter");
+  agreed.enter("y");
   assert.deepEqual([await agreed.exited, textOf("notes/a")], [0, "notes/a of the cluster"]);
 
   writeFileSync(join(folder, "notes/b"), "changed here");

@@ -28,8 +28,7 @@ test("Menu: after a login Enter goes on as the same client, and a new one can be
     await terminal.see(`? Port (${api.port})`);
     terminal.press("enter");
     await terminal.see(`(-: a new client) (${clientId})`);
-    terminal.type(typed);
-    terminal.press("enter");
+    terminal.enter(typed);
     await terminal.see(answer);
     await terminal.see("? What next?");
     terminal.press("ctrl-c");

@@ -47,8 +47,7 @@ describe("Command line: what a name stands for", async () => {
     const asked = Terminal.open(t, ["rm", "-r", "year/"], { environment, folder: temporaryFolder(t) });
     await asked.see("(y/N)");
     for (const name of ["year/2", "year/3"]) await client.put(name, "newer");
-    asked.type("y");
-    asked.press("enter");
+    asked.enter("y");
     assert.equal(await asked.exited, 5);
     assert.deepEqual(await names("year/"), ["year/2", "year/3"]);
     assert.equal((await run(["rm", "-rf", "year/"])).code, 0);

@@ -184,8 +184,7 @@ describe("Command line", () => {
     assert.match(refused.stderr, /^error: 2 files are under old\/.*\nhint: add --force/);
     const terminal = Terminal.open(t, ["rm", "--recursive", "old/"], { environment, folder });
     await terminal.see("Remove all 2 files under old/? (y/N)");
-    terminal.type("y");
-    terminal.press("enter");
+    terminal.enter("y");
     assert.equal(await terminal.exited, 0, terminal.text);
     assert.equal((await run(["ls", "old/"])).code, 3);
   });

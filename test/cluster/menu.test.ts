@@ -30,8 +30,7 @@ async function connectTo(
   terminal.press("enter");
   await terminal.see(`? ${words.port}`);
   terminal.press("backspace", "backspace", "backspace", "backspace");
-  terminal.type(new URL(cluster.node(0).api).port);
-  terminal.press("enter");
+  terminal.enter(new URL(cluster.node(0).api).port);
 }
 
 /** One with the port above it free that its peers would use. */
@@ -60,17 +59,14 @@ describe("Menu", () => {
     await terminal.see("? What next?");
     terminal.press("enter");
     await terminal.see("? Path of the file");
-    terminal.type("nothing.txt");
-    terminal.press("enter");
+    terminal.enter("nothing.txt");
     await terminal.see("There is no such file here");
     terminal.press(...Array.from("nothing.txt", () => "backspace" as const));
-    terminal.type("letter.txt");
-    terminal.press("enter");
+    terminal.enter("letter.txt");
     await terminal.see("? Name of the file (letter.txt)");
     terminal.press("enter");
     await terminal.see("? Number of replicas (2)");
-    terminal.type("4");
-    terminal.press("enter");
+    terminal.enter("4");
     await terminal.see("A whole number from 1 to 3");
     terminal.press("backspace", "enter");
     await terminal.see(/Size 18\.6 KiB, hash [0-9a-f]{64}/);
@@ -79,19 +75,16 @@ describe("Menu", () => {
     await terminal.see(/replicas\n\? What next\?/);
     terminal.press("down", "down", "enter");
     await terminal.see("? Name of the file (empty: back)");
-    terminal.type("letter.txt");
-    terminal.press("enter");
+    terminal.enter("letter.txt");
     await terminal.see("? Number of replicas (2)");
-    terminal.type("3");
-    terminal.press("enter");
+    terminal.enter("3");
     await terminal.see("letter.txt  3 replicas");
 
     rmSync(join(folder, "letter.txt"));
     await terminal.see(/letter\.txt {2}3 replicas\n\? What next\?/);
     terminal.press("down", "enter");
     await terminal.see("? Name of the file (empty: back)");
-    terminal.type("letter.txt");
-    terminal.press("enter");
+    terminal.enter("letter.txt");
     await terminal.see("retrieved  ./letter.txt");
     assert.equal(readFileSync(join(folder, "letter.txt"), "utf8"), bytes);
 
@@ -104,8 +97,7 @@ describe("Menu", () => {
     again.press("down", "enter");
     await connectTo(again, cluster, { host: "Host", port: "Porta" });
     await again.see("? Identificador do cliente, para reconectar");
-    again.type(clientId);
-    again.press("enter");
+    again.enter(clientId);
     await again.see(`Bem-vindo de volta, cliente ${clientId}`);
     await again.see("? E agora?");
     again.press("down", "down", "down", "enter");
@@ -122,8 +114,7 @@ describe("Menu", () => {
     await terminal.see("? Participar como");
     terminal.press("enter");
     await terminal.see("? Porta (4001)");
-    terminal.type(String(port));
-    terminal.press("enter");
+    terminal.enter(String(port));
     await terminal.see(`O servidor responde em http://127.0.0.1:${port}`);
     const answer = await fetch(`http://127.0.0.1:${port}/readyz`);
     assert.equal(answer.status, 200);

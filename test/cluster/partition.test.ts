@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ApiClient, RecordBody } from "../support/api-client.ts";
+import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { bothWays, type Direction } from "../support/proxy.ts";
@@ -41,9 +41,7 @@ test("Partition: deposits go on, and the node that was cut off lists them all af
       }
       await cluster.waitReady();
       const returned = isLeaderAway ? leader : follower;
-      const { records } = (await client.list(returned.id, { prefix: `${where}/`, limit: 1000 })).json() as {
-        readonly records: readonly RecordBody[];
-      };
+      const records = await client.allRecords(returned.id, `${where}/`);
       const deposited = Array.from({ length: deposits }, (_, file) => `${where}/${file}`);
       assert.deepEqual(
         records.map(({ name }) => name),

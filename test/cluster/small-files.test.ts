@@ -1,22 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { preloading } from "../support/preloads.ts";
 import { lackingOn, lostBy } from "../support/small-files.ts";
-
-/** Every record of a client. */
-async function recordsOf(client: ApiClient, node: string): Promise<readonly RecordBody[]> {
-  const records: RecordBody[] = [];
-  for (let after: string | null = ""; after !== null; ) {
-    const reply = await client.list(node, { limit: 1000, ...(after === "" ? {} : { after }) });
-    const page = reply.json() as { readonly records: readonly RecordBody[]; readonly next: string | null };
-    records.push(...page.records);
-    after = page.next;
-  }
-  return records;
-}
 
 test("Small files: a node killed under a load of them has every replica that a record places there, and serves it", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("quick-collection") });
@@ -31,7 +18,7 @@ test("Small files: a node killed under a load of them has every replica that a r
     );
     await member.kill();
     // Deposits go on meanwhile: a record that places one here is of one that this node had synced.
-    assert.deepEqual(await lackingOn(member, await recordsOf(client, "n1")), [], `round ${round}`);
+    assert.deepEqual(await lackingOn(member, await client.allRecords("n1")), [], `round ${round}`);
     member.start();
     await cluster.waitReady();
     await load.stop();

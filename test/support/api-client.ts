@@ -153,6 +153,19 @@ export class ApiClient {
     return this.send(node, "GET", `/v1/records?${new URLSearchParams(entries).toString()}`);
   }
 
+  /** Every record, in name order. */
+  async allRecords(node: string, prefix = ""): Promise<readonly RecordBody[]> {
+    const records: RecordBody[] = [];
+    for (let after: string | null | undefined; after !== null; ) {
+      const reply = await this.list(node, { prefix, limit: 1000, ...(after === undefined ? {} : { after }) });
+      if (reply.status !== 200) throw new Error(`${node} does not list: ${reply.status} ${reply.bytes.toString()}`);
+      const page = reply.json() as { readonly records: readonly RecordBody[]; readonly next: string | null };
+      records.push(...page.records);
+      after = page.next;
+    }
+    return records;
+  }
+
   /** Any request, with this client's credentials unless `headers` has others. */
   async send(
     node: string,

@@ -80,6 +80,12 @@ export class Terminal {
     this.#process.write(text);
   }
 
+  /** Types a line, and ends it with Enter. */
+  enter(line: string): void {
+    this.type(line);
+    this.press("enter");
+  }
+
   press(...pressed: readonly (keyof typeof keys)[]): void {
     for (const key of pressed) this.#process.write(keys[key]);
   }
