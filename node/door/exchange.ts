@@ -5,7 +5,7 @@ import { type FileName, parseFileName } from "../catalog/names.ts";
 import type { DoorPace } from "./door-pace.ts";
 import { percentDecode, type RequestTarget } from "./target.ts";
 
-/** Whether the credentials of a long request are still valid (`lasting-access.ts`). */
+/** Whether the credentials of a long request are still valid (`client-access.ts`). */
 export interface Access {
   /** Aborts the request as soon as this node knows that its credentials are not valid any more; the result ends that. */
   watch(): () => void;

@@ -1,3 +1,4 @@
+// Not msgpack like the calls: released nodes speak these bytes, and a group is upgraded one node at a time.
 import { type LogIndex, logIndex, type NodeId, parseNodeId, type Term, term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Entry, EntryKind, LogPosition, RaftMessage } from "../raft/types.ts";

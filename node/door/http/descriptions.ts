@@ -2,7 +2,7 @@ import type { ResponseConfig } from "@asteasolutions/zod-to-openapi";
 import { z } from "zod";
 import { version } from "../../base/ids.ts";
 import { termFieldsDescribed } from "../file-terms.ts";
-import { keyDescription } from "../headers/idempotency-key.ts";
+import { keyDescription, randomKey } from "../headers/idempotency-key.ts";
 
 /** The path parameter of files and records. */
 export const fileNameParameter = z.object({
@@ -14,6 +14,8 @@ export const fileNameParameter = z.object({
 
 /** The header field of changes that count once. */
 export const repeatable = z.object({ "Idempotency-Key": z.string().optional().meta({ description: keyDescription }) });
+/** The same where the answer has a secret. */
+export const repeatableSecret = z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) });
 
 /** A version in a query. */
 export const versionNumber = z

@@ -24,12 +24,12 @@ import { registeredWith, replacedWith } from "../../../depot/repeated-credential
 import type { AttemptLimit } from "../../attempt-limit.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
-import { keyOf, randomKey } from "../../headers/idempotency-key.ts";
+import { keyOf } from "../../headers/idempotency-key.ts";
 import { isoTime } from "../../iso-time.ts";
 import { sendJson, sendLongJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
 import { credentialsOf } from "../authenticator.ts";
-import { documents, repeatable } from "../descriptions.ts";
+import { documents, repeatable, repeatableSecret } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
@@ -175,7 +175,7 @@ export function registerClientRoute({ depot, config }: ApiOptions, registrations
     describe: {
       summary: "Register a client; the secret is shown this once",
       request: {
-        headers: z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) }),
+        headers: repeatableSecret,
         body: { content: { "application/json": { schema: registerClientRequest } } },
       },
       responses: { 201: documents("The new client", registeredClient) },
@@ -208,7 +208,7 @@ export function rotateSecretRoute({ depot }: ApiOptions): Route {
     replacesSecret: true,
     describe: {
       summary: "Replace the client's secret; the old one ends at once",
-      request: { headers: z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) }) },
+      request: { headers: repeatableSecret },
       responses: { 200: documents("The new secret, shown this once", rotatedSecret) },
       problems: ["invalid-header"],
     },

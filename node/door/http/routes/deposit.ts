@@ -11,11 +11,10 @@ import { type Exchange, fileNameOf, filePath } from "../../exchange.ts";
 import { fileBody, fileTooLarge } from "../../file-body.ts";
 import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { keyDescription } from "../../headers/idempotency-key.ts";
 import { parseReprDigest, statedDigests } from "../../headers/repr-digest.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import { sendJson } from "../../reply.ts";
-import { documents, fileNameParameter, recordHeaders } from "../descriptions.ts";
+import { documents, fileNameParameter, recordHeaders, repeatable } from "../descriptions.ts";
 import { refuseContentCoding } from "../json-body.ts";
 import { recordJson } from "../record-json.ts";
 import type { Description, Route } from "../route.ts";
@@ -116,7 +115,7 @@ const describe: Description = {
       "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
       "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
       "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-      "Idempotency-Key": z.string().optional().meta({ description: keyDescription }),
+      ...repeatable.shape,
       Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
       Expect: z.string().optional().meta({ description: "100-continue: wait with the body until it is wanted" }),
     }),

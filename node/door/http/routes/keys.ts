@@ -8,11 +8,11 @@ import { keyNotFound } from "../../../depot/access-keys.ts";
 import { addedWith } from "../../../depot/repeated-credentials.ts";
 import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
-import { keyOf, randomKey } from "../../headers/idempotency-key.ts";
+import { keyOf } from "../../headers/idempotency-key.ts";
 import { isoTime } from "../../iso-time.ts";
 import { sendEmpty, sendJson, sendLongJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
-import { documents, repeatable } from "../descriptions.ts";
+import { documents, repeatable, repeatableSecret } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 
@@ -41,7 +41,7 @@ export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[
       describe: {
         summary: "Make a further key, for some files, some rights or some time; the secret is shown this once",
         request: {
-          headers: z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) }),
+          headers: repeatableSecret,
           body: jsonBody(newKey),
         },
         responses: { 201: documents("The new key", madeKey) },

@@ -4,10 +4,10 @@ import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { parseClientId } from "../../../base/ids.ts";
 import { givenWith } from "../../../depot/repeated-credentials.ts";
 import type { ApiOptions } from "../../context.ts";
-import { keyOf, randomKey } from "../../headers/idempotency-key.ts";
+import { keyOf } from "../../headers/idempotency-key.ts";
 import { sendJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
-import { documents } from "../descriptions.ts";
+import { documents, repeatableSecret } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 
 const [before, after] = ["/v1/clients/", "/secret"];
@@ -22,7 +22,7 @@ export function newSecretRoute({ depot }: ApiOptions): Route {
       summary: "Give a client that lost its secret a new one; the old one ends at once",
       request: {
         params: z.object({ id: z.string().meta({ description: "The client's id" }) }),
-        headers: z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) }),
+        headers: repeatableSecret,
       },
       responses: { 200: documents("The new secret, shown this once", rotatedSecret) },
       problems: ["client-not-found", "invalid-header"],

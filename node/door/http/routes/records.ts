@@ -23,11 +23,10 @@ import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
 import { termsIn } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { keyDescription } from "../../headers/idempotency-key.ts";
 import { jsonHeaders, sendJson, sendLong } from "../../reply.ts";
 import { answerInTime } from "../../slow-answer.ts";
 import { longAnswerBytes, WaitingLine } from "../../waiting-line.ts";
-import { documents, fileNameParameter, recordHeaders } from "../descriptions.ts";
+import { documents, fileNameParameter, recordHeaders, repeatable } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import { recordJson } from "../record-json.ts";
 import { recordList } from "../record-list.ts";
@@ -107,7 +106,7 @@ export function editRoute({ depot, config }: ApiOptions): Route {
         headers: z.object({
           "If-Match": z.string().optional().meta({ description: 'The record\'s ETag: "v<version>"' }),
           "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-          "Idempotency-Key": z.string().optional().meta({ description: keyDescription }),
+          ...repeatable.shape,
           Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
         }),
         body: jsonBody(editRequest),
