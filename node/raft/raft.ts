@@ -8,6 +8,7 @@
  *                           leader.ts     commits, confirms reads; replicate.ts, transfer.ts, membership.ts
  *                           state.ts      the one record all of them change
  */
+
 import { logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isAloneQuorum, isVoter, membersOf } from "./configuration.ts";
@@ -32,6 +33,7 @@ import {
 import { beat, lead, onReadIndexRequest, propose, registerRead } from "./leader.ts";
 import { learnLogEnd, settleDoubt } from "./lost-promises.ts";
 import { changeMembership } from "./membership.ts";
+import { readExpiryMs } from "./read-index.ts";
 import { onAppendResponse, onEntriesLoaded, onHeartbeatResponse } from "./replicate.ts";
 import { becomeFollower, isFromLeader, refuseRead } from "./roles.ts";
 import {
@@ -77,7 +79,7 @@ export class Raft implements ConsensusCore {
     if (!this.#hasStarted) return 0;
     const { leading, electionDeadlineMs, forwardedReads, options } = this.#state;
     if (leading !== undefined) return leading.progress.size > 0 ? leading.heartbeatDueMs : Number.POSITIVE_INFINITY;
-    return Math.min(electionDeadlineMs, forwardedReads.dueMs(options.heartbeatMs, options.electionTimeoutMs));
+    return Math.min(electionDeadlineMs, forwardedReads.dueMs(options.heartbeatMs, readExpiryMs(options)));
   }
 
   step(nowMs: number, input: Input): Effects {
@@ -156,15 +158,15 @@ export class Raft implements ConsensusCore {
   #tick(): void {
     const state = this.#state;
     const { nowMs, leading, leader, forwardedReads } = state;
-    const { heartbeatMs, electionTimeoutMs } = state.options;
+    const { options } = state;
     if (leading !== undefined) {
       if (nowMs >= leading.heartbeatDueMs) beat(state, leading);
       return;
     }
     if (nowMs >= state.electionDeadlineMs) return electionTimedOut(state);
-    for (const position of forwardedReads.takeExpired(nowMs, electionTimeoutMs)) state.effects.refuseRead(position);
+    for (const position of forwardedReads.takeExpired(nowMs, readExpiryMs(options))) state.effects.refuseRead(position);
     if (leader === undefined) return;
-    for (const position of forwardedReads.resend(nowMs, heartbeatMs)) this.#forwardRead(leader, position);
+    for (const position of forwardedReads.resend(nowMs, options.heartbeatMs)) this.#forwardRead(leader, position);
   }
 
   #read(position: number): void {

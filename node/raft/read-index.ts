@@ -17,6 +17,7 @@
  */
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import type { RaftOptions } from "./types.ts";
 
 /** One read: `position` is never used twice by `from`. */
 export interface Read {
@@ -95,6 +96,14 @@ interface ForwardedRead {
   sentMs: number;
   /** What this node knew to be committed when it asked. */
   readonly committed: LogIndex;
+}
+
+/**
+ * How long a door waits for the leader's answer. That takes up to three round trips: the question's, the round under way and its own. A
+ * leader stays in office while each is shorter than an election timeout.
+ */
+export function readExpiryMs({ electionTimeoutMs }: Pick<RaftOptions, "electionTimeoutMs">): number {
+  return 3 * electionTimeoutMs;
 }
 
 /** The door's side: reads that were sent to the leader and not answered yet. */

@@ -230,7 +230,7 @@ async function performInQuiet(
     must("Answered", isAnswered, () => `${id} does not answer to ${operation.type} of ${name}, though all is quiet`);
     if (result !== undefined) return result;
     keepUp(world);
-    const file = checks.replicas.files().find((each) => each.name === name);
+    const file = checks.replicas.files().find((each) => each.name === name && each.clientId === workload.clientId);
     const holders = file === undefined ? undefined : checks.copies.holdersOf(file.blob.blobId);
     if (operation.type === "retrieve" && holders?.length === 0) {
       must("NothingLost", world.mayLoseFiles, () => `no disk has a good copy of ${name}, and none has died`);

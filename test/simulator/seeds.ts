@@ -86,4 +86,5 @@ export const regressions: readonly Regression[] = [
     why: "a disk without room for two catalogs has room for one that is not packed",
   },
   { seed: 8_100_388, durationMs: 4000, why: "a disk that does not tell its room ends no node as a bug" },
+  { seed: 8_201_223, durationMs: 4000, why: "a read among five voters that are 200 ms apart is waited for" },
 ];

@@ -118,6 +118,10 @@ export class Workload {
     await Promise.all([...clients, ...keepers, leaveBehind(this.#world)]);
   }
 
+  get clientId(): Credentials["clientId"] {
+    return this.#credentials.clientId;
+  }
+
   end(): void {
     this.#isOver = true;
   }

@@ -193,21 +193,31 @@ test("ReadIndex §6.4: a door's reads are refused when the leader changes or its
   assert.deepEqual(door.step({ type: "peer-refused", peer: n3 }).refusedReads, [2]);
 });
 
-test("ReadIndex §6.4: a lost response is asked for again, and the read refused after an election timeout", () => {
+test("ReadIndex §6.4: a lost response is asked for again, and the read refused after three election timeouts", () => {
   const door = new Solo();
   door.receive(n2, heartbeat({ term: 1 }));
   door.step({ type: "read", position: 1 });
   const refused: number[] = [];
   let asked = 0;
-  for (let beats = 0; beats < 12 && refused.length === 0; beats += 1) {
+  for (let beats = 0; beats < 40 && refused.length === 0; beats += 1) {
     door.receive(n2, heartbeat({ term: 1 }));
     const effects = door.tick();
     asked += messagesOf(effects, "read-index-request", n2).length;
     refused.push(...effects.refusedReads);
   }
-  assert.ok(asked >= 5, `asked again ${asked} times`);
+  assert.ok(asked >= 25, `asked again ${asked} times`);
   assert.deepEqual(refused, [1]);
   assert.ok(door.core.deadlineMs - door.nowMs > heartbeatMs, "nothing is left to resend");
+});
+
+test("ReadIndex §6.4: an answer counts that takes three round trips of 400 ms", () => {
+  const door = new Solo();
+  door.receive(n2, heartbeat({ term: 1 }));
+  door.step({ type: "read", position: 1 });
+  for (const askedMs = door.nowMs; door.nowMs - askedMs < 1200; door.tick()) door.receive(n2, heartbeat({ term: 1 }));
+  const answer = { term: term(1), position: 1, readIndex: logIndex(0), lastIndex: logIndex(0) };
+  const { confirmedReads } = door.receive(n2, { type: "read-index-response", ...answer });
+  assert.deepEqual(confirmedReads, [{ position: 1, readIndex: 0 }]);
 });
 
 test("ReadIndex §6.4: a request that comes twice is answered once a round, and a late answer is ignored", () => {
