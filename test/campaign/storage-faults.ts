@@ -24,7 +24,8 @@ export const storageFaults: readonly Fault[] = [
       const struck = await replicasToStrike(testbed, grip, random);
       if (struck.length === 0) return undefined;
       await grip.takeDown("kill");
-      for (const replica of struck) flipOne(replica, random);
+      // The node may have moved one out of its segment before it was killed.
+      for (const replica of struck) if (await isIntact(replica)) flipOne(replica, random);
       return () => grip.letUp();
     },
   },
