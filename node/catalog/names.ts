@@ -97,11 +97,6 @@ export function levelOfName(name: FileName): number {
     : 2;
 }
 
-/** The name as UTF-8, the form it is ordered by. */
-export function encodeFileName(name: FileName): Uint8Array {
-  return Buffer.from(name, "utf8");
-}
-
 /** Most names: printable ASCII without a segment that begins with a dot, of which only the length must be checked. */
 const plainName = /^(?![/.])[\u0020-\u007e]+$/;
 

@@ -23,7 +23,7 @@ import {
   taskKey,
   taskRange,
 } from "../../node/catalog/keys.ts";
-import { encodeFileName, parseFileName } from "../../node/catalog/names.ts";
+import { parseFileName } from "../../node/catalog/names.ts";
 import { anyBlobId, anyClientId, anyName, anyNode } from "./arbitraries.ts";
 
 const ann = "aaaaaaaa-aaaa-4aaa-8aaa-aaaaaaaaaaaa" as ClientId;
@@ -46,7 +46,7 @@ test("Keys: the order of keys is the order of (client, name bytes), for any name
     fc.property(pair, pair, fc.boolean(), ([clientA, nameA], [other, nameB], sameClient) => {
       const clientB = sameClient ? clientA : other;
       const expected =
-        clientA === clientB ? Buffer.compare(encodeFileName(nameA), encodeFileName(nameB)) : clientA < clientB ? -1 : 1;
+        clientA === clientB ? Buffer.compare(Buffer.from(nameA), Buffer.from(nameB)) : clientA < clientB ? -1 : 1;
       assert.equal(Buffer.compare(fileKey(clientA, nameA), fileKey(clientB, nameB)), expected);
     }),
   );

@@ -2,14 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../node/base/errors.ts";
-import {
-  encodeFileName,
-  hiddenName,
-  levelOfName,
-  maxNameBytes,
-  parseFileName,
-  parseStoredName,
-} from "../../node/catalog/names.ts";
+import { hiddenName, levelOfName, maxNameBytes, parseFileName, parseStoredName } from "../../node/catalog/names.ts";
 
 const good = [
   "a",
@@ -78,7 +71,7 @@ test("Names: whatever is taken keeps every rule, and its bytes are its text", ()
         assert.throws(() => parseFileName(candidate));
         return;
       }
-      const bytes = encodeFileName(parseFileName(candidate));
+      const bytes = Buffer.from(parseFileName(candidate));
       assert.equal(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes), candidate);
     }),
     { numRuns: 2000 },
