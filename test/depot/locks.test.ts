@@ -16,7 +16,12 @@ function put(name: string, content: string, attributes: FileAttributes = {}, gra
 
 test("Locks: a node whose clock is years ahead ends none", async (t) => {
   const { told, clock } = cluster;
-  t.after(() => told.clear());
+  // Statuses come, and are compared, as time passes.
+  clock.advance(1000);
+  t.after(() => {
+    told.clear();
+    clock.advance(1000);
+  });
   // All nodes of the test have one clock, and the others say that it is ahead.
   const nowMs = clock.wallMs() - 10 * yearMs;
   for (const id of cluster.ids.slice(1)) told.set(id, { wallMs: nowMs });
