@@ -8,6 +8,7 @@ import { mustBeKept } from "./kept-content.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 import { must } from "./violation.ts";
+import { keepUp, quietLimitMs, until } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const name = parseFileName("history/a");
@@ -70,8 +71,9 @@ export class Historian {
       }, this.#random.pick(members));
       return left === 0;
     };
-    while (!(await this.#keep(0))) await timeline.pause(lookEveryMs);
+    await until(this.#world, "a rule keeps no version", quietLimitMs, () => this.#keep(0));
     while (!(await isFreed())) {
+      keepUp(this.#world);
       must("VersionsFreed", timeline.nowMs < endMs, () => "former versions stay that no rule keeps");
       await timeline.pause(lookEveryMs);
     }

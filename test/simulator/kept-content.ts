@@ -4,6 +4,7 @@ import type { Depot, Retrieval } from "../../node/depot/types.ts";
 import { bytesOf } from "./client.ts";
 import type { SimulatedClient } from "./simulated-client.ts";
 import { type CheckName, must } from "./violation.ts";
+import { keepUp } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const limitMs = 120_000;
@@ -43,6 +44,7 @@ export async function mustBeKept(
     const found = answer.type === "done" ? answer.value : undefined;
     must(check, found === undefined || found === "found", () => `${what} is ${found}`);
     if (found === "found" || (isHarmed && timeline.nowMs > beganMs + harmedMs)) return;
+    keepUp(world);
     must(check, timeline.nowMs < beganMs + limitMs, () => `${what} cannot be read`);
   }
 }

@@ -4,10 +4,10 @@ import type { Credentials } from "./client.ts";
 import { rotCopyOf } from "./faults/copies.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
+import { insist } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const name = parseFileName("lowered");
-const askAgainMs = 100;
 /** A copy rots only once its holders know of it. */
 const appliedWithinMs = 300;
 
@@ -28,11 +28,11 @@ export async function lowerAfterRot(
   const edit = { name, terms: { replicas: 1 }, preconditions: noPreconditions };
   const lower = () => client.ask((depot, grant) => depot.edit({ ...edit, grant }), random.pick(members));
   const record = () => checks.replicas.files().find((file) => file.name === name);
-  while ((await deposit()).type !== "done") await timeline.pause(askAgainMs);
+  await insist(world, `${name} is deposited`, deposit);
   await timeline.pause(appliedWithinMs);
   const file = record();
   if (file !== undefined && rotCopyOf(world, file, random)) world.coverage.count("counts lowered after rot");
-  while ((await lower()).type !== "done") await timeline.pause(askAgainMs);
+  await insist(world, "a count is lowered", lower);
   return () => {
     const lowered = record();
     if (lowered === undefined) return false;
@@ -54,9 +54,6 @@ export async function depositOverRot(
     for (const id of checks.copies.holdersOf(blob.blobId)) world.node(id).rot(blob.blobId, random);
   const deposit = () => client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), terms: {} });
   const calledAt = timeline.nowMs;
-  for (;;) {
-    const answer = await deposit();
-    if (answer.type === "done") return checks.acknowledged(answer.value.record, calledAt);
-    await timeline.pause(askAgainMs);
-  }
+  const { record } = await insist(world, `${name} is deposited over its rot`, deposit);
+  checks.acknowledged(record, calledAt);
 }

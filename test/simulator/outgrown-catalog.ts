@@ -5,6 +5,7 @@ import { orderThrough } from "./ordering.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
+import { insist, keepUp } from "./waiting.ts";
 import { minFreeBytes, type World } from "./world.ts";
 
 const nameLength = 1000;
@@ -43,7 +44,7 @@ export async function outgrowCatalog(
   for (let at = 0; at < files; at += 1) {
     const name = `${at}`.padEnd(nameLength, "-");
     const file = { name, door: node.id, bytes: Buffer.from(`${at}`), terms: { replicas: 1 } };
-    while ((await client.deposit(file)).type !== "done") await timeline.pause(askAgainMs);
+    await insist(world, "a file with a long name is deposited", () => client.deposit(file));
   }
   await orderUntilSynced(world, members);
   // A start packs the LevelDBs and a power cut brings removed files back: neither may change the room once it is measured.
@@ -51,7 +52,9 @@ export async function outgrowCatalog(
   node.start();
   await timeline.pause(startsWithinMs);
   node.crash("power-cut");
+  node.isKeptDown = true;
   await orderUntilSynced(world, others);
+  node.isKeptDown = false;
   const [catalog = ""] = node.disk.levelsIn(`/${node.id}`, "catalog-");
   node.disk.fill(Math.max(minFreeBytes, Math.floor(freeShare * node.disk.bytesAt(catalog))));
   node.start();
@@ -76,6 +79,7 @@ async function orderUntilSynced(world: World, nodes: readonly NodeId[]): Promise
     if (nodes.every((id) => appliedBy(world, [id]) === appliedBy(world, nodes)))
       for (let at = 0; at < ordersAtOnce; at += 1)
         orderThrough(world, leaderOf(world)?.id, { type: "move-replicas", files: [] });
+    keepUp(world);
     await world.timeline.pause(askAgainMs);
   }
 }

@@ -3,6 +3,7 @@ import { bytesOf, type Credentials } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 import { capacityBytes } from "./simulated-node.ts";
+import { insist } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const crowd = 8;
@@ -11,7 +12,6 @@ const largeBytes = 60_000;
 const leftBytes = (1 << 16) + 40_000;
 /** Nodes tell of their disks each second. */
 const toldAfterMs = 3000;
-const askAgainMs = 100;
 
 /**
  * One node's disk is full of files that could lie elsewhere, and a file wants a replica there as well. Resolves to what makes the
@@ -30,7 +30,7 @@ export async function outgrowDisk(
   const client = new SimulatedClient(world, random, credentials);
   const deposit = async (name: string, at: NodeId, replicas: number) => {
     const file = { name, door: at, bytes: largeBytesOf(name), terms: { replicas } };
-    while ((await client.deposit(file)).type !== "done") await timeline.pause(askAgainMs);
+    await insist(world, `${name} is deposited`, () => client.deposit(file));
   };
   for (let at = 0; at < crowd; at++) await deposit(`crowd-${at}`, door, 1);
   const small = mostCrowded(world, door);

@@ -10,6 +10,7 @@ import { type PublicOperation, type PublicResult, publicModel } from "./public-m
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 import { must } from "./violation.ts";
+import { keepUp } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const clients = ["p1", "p2", "p3"];
@@ -44,6 +45,7 @@ export class Publishers {
       for (const publicName of publicNames) {
         const endMs = timeline.nowMs + limitMs;
         while ((await this.#look(door, publicName)) === undefined) {
+          keepUp(this.#world);
           must("Liveness", timeline.nowMs < endMs, () => `${door} does not tell everyone what ${publicName} shows`);
           await timeline.pause(lookEveryMs);
         }

@@ -1,4 +1,4 @@
-import { DepositoError, hasCode } from "../../node/base/errors.ts";
+import { DepositoError } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { digestHex } from "../../node/catalog/digest.ts";
 import { isStaying } from "../../node/catalog/members.ts";
@@ -20,18 +20,16 @@ import { capacityBytes } from "./simulated-node.ts";
 import { hideSegments } from "./unread-segment.ts";
 import { isUpgraded, upgradeNodes } from "./upgrade.ts";
 import { must } from "./violation.ts";
+import { keepUp, lookEveryMs, quietLimitMs, until } from "./waiting.ts";
 import { hasWantedReplicas } from "./wanted-replicas.ts";
 import { Workload } from "./workload.ts";
 import type { World } from "./world.ts";
 
 const startLimitMs = 30_000;
-/** Replicas that must be moved wait for slow retries, whose waits have grown while the faults lasted. */
-const quietLimitMs = 120_000;
 /** A node gives up an upload whose sender was cut off when that has been silent for two minutes. */
 const orphansLimitMs = 180_000;
 /** A node that finds its disk bad says so while it starts. */
 const lostSettleMs = 3000;
-const lookEveryMs = 100;
 const withoutLots = { frameLoss: 0, frameDuplication: 0, frameReordering: 0, callBreaks: 0 };
 
 /** One world: founded, used while faults strike, healed, and found whole. */
@@ -366,34 +364,4 @@ function stateOf(world: World, node: NodeId): string {
   const { role, term, leader, commitIndex } = door.options.replication.raft();
   const readiness = door.options.replication.readiness().reasons.join(", ");
   return `${role} of ${leader} in ${term}, commit ${commitIndex}, applied ${meta?.applied.index}, missing ${meta?.totals.missing} ${readiness}`;
-}
-
-/** As a service manager would: damage that lay still may end a node now, and is mended by its next start. */
-function keepUp(world: World): void {
-  for (const node of world.nodes) if (!node.isLost && !node.wasRemoved) node.start();
-}
-
-/** Damage that lay still may be met at any time: of a catalog that is installed anew nothing is true yet. */
-async function holds(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {
-  try {
-    return await isTrue();
-  } catch (error) {
-    if (!hasCode(error, "no-quorum")) throw error;
-    return false;
-  }
-}
-
-async function until(
-  world: World,
-  what: string,
-  limitMs: number,
-  isTrue: () => boolean | Promise<boolean>,
-  state: () => string = () => "",
-): Promise<void> {
-  const endMs = world.timeline.nowMs + limitMs;
-  while (!(await holds(isTrue))) {
-    keepUp(world);
-    must("Liveness", world.timeline.nowMs < endMs, () => `${what}: not within ${limitMs} ms. ${state()}`);
-    await world.timeline.pause(lookEveryMs);
-  }
 }

@@ -6,10 +6,10 @@ import { bytesOf, type Credentials } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
+import { insist } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const name = parseFileName("in an unread segment");
-const askAgainMs = 100;
 /** A node has read its segments, or tried to, by then. */
 const startsWithinMs = 300;
 
@@ -23,9 +23,8 @@ export async function hideSegments(world: World, members: readonly NodeId[], cre
   const client = new SimulatedClient(world, random, credentials);
   const value = `hidden-${plan.seed}`;
   const file = { name, door: random.pick(members), bytes: bytesOf(value), terms: { replicas: 1 } };
-  let answer = await client.deposit(file);
-  for (; answer.type !== "done"; answer = await client.deposit(file)) await timeline.pause(askAgainMs);
-  const holders = answer.value.record.holders.map(({ node }) => world.node(node));
+  const { record } = await insist(world, `${name} is deposited`, () => client.deposit(file));
+  const holders = record.holders.map(({ node }) => world.node(node));
   for (const holder of holders) {
     holder.disk.refuse("/segments/0", "EIO");
     holder.crash("power-cut");
