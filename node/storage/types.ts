@@ -196,6 +196,11 @@ export interface BlobStore {
   /** Opens a visible blob. @throws {DepositoError} `blob-not-found`, `blob-damaged` (its header). */
   open(blobId: BlobId): Promise<BlobReader>;
   /**
+   * Bytes of a blob as they lie, whatever its header and checksums say: only for who proves them by their sha256.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
+   */
+  unchecked(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;
+  /**
    * Resolves once a blob that is visible now, if it is, also survives a power cut, and whatever was said of it before: it becomes visible a
    * moment before, or counts again though it was removed.
    * @throws {DepositoError} as `open`; `not-enough-space`, `storage-failed`

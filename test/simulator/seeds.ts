@@ -88,4 +88,5 @@ export const regressions: readonly Regression[] = [
   { seed: 8_100_388, durationMs: 4000, why: "a disk that does not tell its room ends no node as a bug" },
   { seed: 8_201_223, durationMs: 4000, why: "a read among five voters that are 200 ms apart is waited for" },
   { seed: 8_315_742, durationMs: 4000, why: "a node that ends on a disk that is still crowded is started again" },
+  { seed: 8_317_529, durationMs: 4000, why: "the last copy counts again where only its header has rotted" },
 ];

@@ -314,6 +314,29 @@ describe("Local holder: pulling", () => {
       assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
     });
 
+  for (const sizeBytes of [57, largeBytes]) {
+    for (const where of ["header", "table"] as const)
+      test(`${sizeBytes} right bytes with a damaged ${where} are stored anew from this node's own disk`, async () => {
+        const blob = blobOf(sizeBytes);
+        const target = holder();
+        const damaged = await deposit(target, blob);
+        await harness.damage(blob.facts.blobId, where);
+        assert.ok((await target.pull(self, blob.facts)) > damaged);
+        assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+      });
+
+    test(`${sizeBytes} wrong bytes get no new checksums, and none that are not there`, async () => {
+      const blob = blobOf(sizeBytes);
+      const target = holder();
+      await rejectsWith("blob-not-found", target.pull(self, blob.facts));
+      await deposit(target, blob);
+      await harness.damage(blob.facts.blobId, "bytes");
+      await rejectsWith("blob-damaged", target.pull(self, blob.facts));
+      await rejectsWith("blob-damaged", readBack(harness.store, blob.facts.blobId));
+      assert.equal(await harness.stagesOnDisk(), 0);
+    });
+  }
+
   test("a connection that breaks again and again costs only what was on its way", async () => {
     const blob = blobOf(largeBytes);
     const starts: number[] = [];
@@ -404,6 +427,7 @@ function watched(calls: Partial<BlobStore>): BlobStore {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
     store: (blobs) => store.store(blobs),
     open: (blobId) => store.open(blobId),
+    unchecked: (...which) => store.unchecked(...which),
     settled: (blobId) => store.settled(blobId),
     remove: (blobIds) => store.remove(blobIds),
     list: (after, limit) => store.list(after, limit),

@@ -55,6 +55,15 @@ for (const sizeBytes of sizesBytes) {
     assert.equal((await cluster.deposit(0, "last", bytes, { replicas: 1 })).outcome, "replaced");
     assert.ok((await cluster.retrieve(at, "last")).equals(bytes));
   });
+
+  test(`Reconcile: the last replica, of ${sizeBytes} B, counts again where only its header has rotted`, async () => {
+    const { bytes, at, place } = await deposited("headless", 1);
+    flipIn(place, headerBytes / 2);
+    await assert.rejects(cluster.retrieve(at, "headless"), { code: "file-lost" });
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    await cluster.untilWhole("headless", 1);
+    assert.ok((await cluster.retrieve(at, "headless")).equals(bytes));
+  });
 }
 
 // A node that read the damaged one for long tells of it when a sound one has taken its place already.

@@ -1,3 +1,6 @@
+import type { DepositoError } from "../../base/errors.ts";
+import type { BlobId } from "../../base/ids.ts";
+import type { Logger } from "../../base/logger.ts";
 import { type Metrics, meterOf } from "../../base/metrics.ts";
 
 /** What the blob store tells of itself at `/metrics`. */
@@ -35,4 +38,19 @@ export function showUsage(
   const { show } = meterOf(metrics);
   show("deposito_blobs", "Blobs on this node's disk", () => usage().files);
   show("deposito_blob_bytes", "Plain bytes of the blobs on this node's disk", () => usage().bytes);
+}
+
+/** Counts and logs a read that gave wrong bytes, or none. */
+export function noteFailedRead(
+  { metrics, logger }: { readonly metrics: BlobMetrics; readonly logger: Logger },
+  blobId: BlobId,
+  error: DepositoError,
+): void {
+  if (error.code === "blob-damaged") {
+    metrics.damaged.inc();
+    logger.error({ blobId, error: error.message }, "a blob is damaged");
+  } else {
+    metrics.unreadable.inc();
+    logger.warn({ blobId, error: error.message }, "a blob cannot be read now; it stays where it is");
+  }
 }

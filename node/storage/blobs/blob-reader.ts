@@ -226,6 +226,15 @@ export function readHeader(options: BlobFile): Promise<StoredBlob> {
   });
 }
 
+/** Plain bytes, compared with nothing. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
+export function readUnchecked(file: BlobFile, start: number, length: number): Promise<Buffer> {
+  return withFile(file, async (fd) => {
+    const bytes = await readExactly(file, fd, headerBytes + start, length);
+    file.disk.close(fd);
+    return bytes;
+  });
+}
+
 /** Opens the file for `use`, which keeps the descriptor if it succeeds. */
 async function withFile<Result>(
   options: BlobFile,

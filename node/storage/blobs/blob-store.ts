@@ -15,8 +15,8 @@ import { FailStop } from "../fail-stop.ts";
 import { layoutOf } from "../layout.ts";
 import type { BlobReader, BlobStore, BlobWriter, Collected, SmallBlob, StoredBlob, StoreResult } from "../types.ts";
 import { BlobCount } from "./blob-count.ts";
-import { type BlobMetrics, createBlobMetrics, showUsage } from "./blob-metrics.ts";
-import { type BlobFile, openFile, readHeader, VerifyingReader } from "./blob-reader.ts";
+import { type BlobMetrics, createBlobMetrics, noteFailedRead, showUsage } from "./blob-metrics.ts";
+import { type BlobFile, openFile, readHeader, readUnchecked, VerifyingReader } from "./blob-reader.ts";
 import { FileBlobWriter } from "./blob-writer.ts";
 import { awayError, refuseMissing, requireFolders } from "./folders.ts";
 import { HeldBack } from "./held-back.ts";
@@ -162,6 +162,15 @@ export class BlobStoreOnDisk implements BlobStore {
 
   open(blobId: BlobId): Promise<BlobReader> {
     return this.#call(() => this.#open(blobId));
+  }
+
+  unchecked(blobId: BlobId, start: number, length: number): Promise<Uint8Array> {
+    return this.#call(async () => {
+      const small = await this.#parts.segments.unchecked(blobId);
+      if (small !== undefined) return small.subarray(start, start + length);
+      const onMissing = (error: unknown) => refuseMissing(error, this.#parts);
+      return await readUnchecked(this.#file(blobId), start, length).catch(onMissing);
+    });
   }
 
   settled(blobId: BlobId): Promise<void> {
@@ -346,21 +355,9 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   #file(blobId: BlobId): BlobFile {
-    const { shelves, disk, logger, metrics } = this.#parts;
-    return {
-      blobId,
-      path: shelves.of(blobId).pathOf(blobId),
-      disk,
-      onFailure(error) {
-        if (error.code === "blob-damaged") {
-          metrics.damaged.inc();
-          logger.error({ blobId, error: error.message }, "a blob is damaged");
-        } else {
-          metrics.unreadable.inc();
-          logger.warn({ blobId, error: error.message }, "a blob cannot be read now; it stays where it is");
-        }
-      },
-    };
+    const { shelves, disk } = this.#parts;
+    const onFailure = (error: DepositoError) => noteFailedRead(this.#parts, blobId, error);
+    return { blobId, path: shelves.of(blobId).pathOf(blobId), disk, onFailure };
   }
 
   get #isClosed(): boolean {

@@ -11,7 +11,7 @@ import type { Layout } from "../layout.ts";
 import type { Collected, SmallBlob, StoredBlob, StoreResult } from "../types.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
 import { type BlobContent, isFailedRead, wholeContent } from "./blob-reader.ts";
-import { type Checksums, checksumsOf, fileBytes } from "./format.ts";
+import { type Checksums, checksumsOf, fileBytes, headerBytes } from "./format.ts";
 import { SegmentAppender } from "./segment-appender.ts";
 import { type SegmentBytes, SegmentFiles } from "./segment-files.ts";
 import { blobRecordBytes, spotOf } from "./segment-format.ts";
@@ -126,18 +126,18 @@ export class Segments {
    */
   async open(blobId: BlobId, onFailure: OnFailure): Promise<BlobContent | undefined> {
     try {
-      for (let row = this.#index.get(blobId); row !== undefined; ) {
-        const read = await this.#read(row);
-        if (read !== undefined) return contentOf(row, read, onFailure);
-        const now = this.#index.get(blobId);
-        const hasMoved = now?.segment !== row.segment || now.offset !== row.offset;
-        row = hasMoved ? now : undefined;
-      }
-      return undefined;
+      const found = await this.#lookUp(blobId);
+      return found && contentOf(found.row, found.read, onFailure);
     } catch (error) {
       if (isFailedRead(error)) onFailure(error);
       throw error;
     }
+  }
+
+  /** The plain bytes of a blob, compared with nothing; undefined when it lies in no segment. @throws as `open` */
+  async unchecked(blobId: BlobId): Promise<Buffer | undefined> {
+    const found = await this.#lookUp(blobId);
+    return found?.read.bytes.subarray(headerBytes, headerBytes + found.row.blob.sizeBytes);
   }
 
   /** Whether the index has blobs, and their folder may not be the one that is there. */
@@ -268,6 +268,18 @@ export class Segments {
       yield rows.filter(({ segment }) => isMeant(segment)).map(({ blob }) => blob.blobId);
       from = next;
     } while (from !== undefined);
+  }
+
+  /** Follows a record that is moved while it is read. */
+  async #lookUp(blobId: BlobId): Promise<{ readonly row: SegmentRow; readonly read: SegmentBytes } | undefined> {
+    for (let row = this.#index.get(blobId); row !== undefined; ) {
+      const read = await this.#read(row);
+      if (read !== undefined) return { row, read };
+      const now = this.#index.get(blobId);
+      const hasMoved = now?.segment !== row.segment || now.offset !== row.offset;
+      row = hasMoved ? now : undefined;
+    }
+    return undefined;
   }
 
   async #read({ blob, segment, offset }: SegmentRow): Promise<SegmentBytes | undefined> {

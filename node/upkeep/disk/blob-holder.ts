@@ -202,17 +202,30 @@ export class BlobHolder implements OwnDisk {
     if (facts.sizeBytes <= maxWholeBytes && !isOwn) return await this.#smallPulls.pull(from, facts);
     const held = await this.#heldWhole(facts);
     if (held !== undefined) return held;
+    if (isOwn) return await this.#storeAnew(facts, onBytes);
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#closing.signal]);
-    const range = { start: 0, end: facts.sizeBytes };
     try {
-      // What is here and lies behind the fence gets another number in this way.
-      const read = async () => (isOwn ? await this.read(facts.blobId, range) : this.#readFrom(from, facts, signal));
-      return await this.#keep(facts, read, onBytes);
+      return await this.#keep(facts, async () => this.#readFrom(from, facts, signal), onBytes);
     } catch (error) {
       stop.abort();
       throw error;
     }
+  }
+
+  /** Right bytes get another number where they lie behind the fence, and a new header and checksums where only those have rotted. */
+  async #storeAnew(facts: BlobFacts, onBytes?: (bytes: number) => void): Promise<Staged> {
+    try {
+      return await this.#keep(facts, async () => this.#unchecked(facts), onBytes);
+    } catch (error) {
+      if (!hasCode(error, "digest-mismatch") && !hasCode(error, "size-mismatch")) throw error;
+      throw new DepositoError("blob-damaged", `blob ${facts.blobId}: its bytes are wrong`, { cause: error });
+    }
+  }
+
+  async *#unchecked({ blobId, sizeBytes }: BlobFacts): AsyncGenerator<Uint8Array, void, undefined> {
+    for (let at = 0; at < sizeBytes; at += maxWholeBytes)
+      yield await this.#options.blobs.unchecked(blobId, at, Math.min(maxWholeBytes, sizeBytes - at));
   }
 
   async #keep(
