@@ -54,7 +54,7 @@ export interface Steps<T> {
 }
 
 /** The log has decided another command of the request, so nothing was ordered here. */
-class DecidedElsewhere extends DepositoError {
+export class DecidedElsewhere extends DepositoError {
   constructor() {
     super("no-quorum", "another node has carried this request out: ask again");
   }
@@ -77,11 +77,14 @@ export async function change<T>(
   steps: Steps<T>,
 ): Promise<T> {
   const sight = new Sight(asked);
+  const beganCertain = sight.isCertain;
   try {
     return await attempt(replication, asked, steps, sight);
   } catch (error) {
     const isOutOfDate = error instanceof DecidedElsewhere || refusals.some((code) => hasCode(error, code));
-    if (sight.isCertain || !isOutOfDate) throw error;
+    // A barrier on the way may have brought a former answer that the first look did not see.
+    const isFinal = asked.commands === undefined ? sight.isCertain : beganCertain;
+    if (isFinal || !isOutOfDate) throw error;
   }
   await sight.confirm();
   return await attempt(replication, asked, steps, sight);
@@ -100,7 +103,8 @@ async function attempt<T>(
     return await act(sight, former);
   } catch (error) {
     // It may have been carried out all the same, here or through another node.
-    const now = hasCode(error, "no-quorum") ? await formerAnswer(replication, asked, sight) : undefined;
+    const mayBeDone = hasCode(error, "no-quorum") || hasCode(error, "precondition-failed");
+    const now = mayBeDone ? await formerAnswer(replication, asked, sight) : undefined;
     const answer = now && (await repeat(now));
     if (answer === undefined) throw error;
     return answer;

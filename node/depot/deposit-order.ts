@@ -14,7 +14,7 @@ import { readRules, rulesFor, usualCount } from "../catalog/rules.ts";
 import { readClient, readFile, readLevel } from "../catalog/tables.ts";
 import type { BlobFacts, Command, FileRecord, Outcome, Preconditions } from "../catalog/types.ts";
 import { isAtHand } from "./at-hand.ts";
-import { isUnconditional, order, type Sight } from "./change.ts";
+import { DecidedElsewhere, isUnconditional, order, type Sight } from "./change.ts";
 import { chooseNodes, requireTakers } from "./choose-nodes.ts";
 import { addCopies, type CopyPlan, type DurableCopies, discardCopies } from "./copies.ts";
 import { planCount } from "./count-change.ts";
@@ -154,9 +154,12 @@ export class DepositOrder {
     });
     if (outcome.type !== "refused") {
       const answer = answerOf(outcome);
+      if (answer.record.blob.blobId === blob.blobId) return answer;
       // Identical bytes stay, or another node has ordered the same request first.
-      if (answer.record.blob.blobId !== blob.blobId) await discardCopies(this.#options, made);
-      return answer;
+      await discardCopies(this.#options, made);
+      // That node may have ended with the only copies, which a repetition brings back.
+      if (this.#asked.commands === undefined || (await isAtHand(this.#options, answer.record))) return answer;
+      throw new DecidedElsewhere();
     }
     if (outcome.code === "too-few-copies") {
       const more = await addCopies(this.#options, plan, made, this.#enoughNow());

@@ -45,7 +45,10 @@ export async function deposit(options: Door, request: DepositRequest): Promise<D
   const foundType = () => (body.isText === undefined ? undefined : mediaTypeOf(request.name, body.isText));
   try {
     await nameBytes(request, body);
-    return await change(options.replication, request, {
+    // A large body is not sent in vain, nor read twice; and these conditions leave no room for what a look has to add (`DepositOrder`).
+    const mustBeCertain = !isSmall(request) || request.preconditions.ifNoneMatch?.type === "tags";
+    if (mustBeCertain) await request.confirm?.();
+    return await change(options.replication, mustBeCertain ? { ...request, confirm: undefined } : request, {
       repeat: (former) => repeatedDeposit(options, request, former, body),
       async act(sight, former) {
         if (former?.type !== "deposited") return await depositBody(options, { ...request, foundType }, body, sight);
@@ -69,12 +72,16 @@ export async function deposit(options: Door, request: DepositRequest): Promise<D
   }
 }
 
+function isSmall({ declaredBytes }: Pick<DepositRequest, "declaredBytes">): boolean {
+  return declaredBytes !== undefined && declaredBytes <= smallBytes;
+}
+
 /** Tells which request this is, where that shows from its bytes, and they are declared or few. */
 async function nameBytes(request: DepositRequest, body: BodyReader): Promise<void> {
-  const { commands, declaredBytes, declaredSha256 } = request;
+  const { commands, declaredSha256 } = request;
   if (commands?.awaitsBytes !== true) return;
   if (declaredSha256 !== undefined) return commands.bring(declaredSha256);
-  if (commands.isFirstAttempt || declaredBytes === undefined || declaredBytes > smallBytes) return;
+  if (commands.isFirstAttempt || !isSmall(request)) return;
   request.wantBody();
   if ((await body.whole(smallBytes)) !== undefined) commands.bring(body.facts.sha256);
 }
@@ -98,10 +105,7 @@ async function depositBody(
   body: BodyReader,
   sight: Sight,
 ): Promise<DepositAnswer> {
-  const { declaredBytes, declaredSha256, preconditions } = request;
-  const isSmall = declaredBytes !== undefined && declaredBytes <= smallBytes;
-  // A large body is not sent in vain; and these conditions leave no room for what a look has to add (`DepositOrder`).
-  if (!isSmall || preconditions.ifNoneMatch?.type === "tags") await sight.confirm();
+  const { declaredBytes, declaredSha256 } = request;
   const order = startOrder(options, options.ledger, request, sight);
   // A body that is sent anyway is compared with its digest instead, which may be wrong.
   if ((request.bodyAwaited || request.copies !== undefined) && declaredSha256 !== undefined) {
@@ -117,7 +121,7 @@ async function depositBody(
   }
   const plan = order.plan(blobId ?? newBlobId(options.chance), declaredBytes ?? 0);
   request.wantBody();
-  const bytes = isSmall || declaredBytes === undefined ? await body.whole(smallBytes) : undefined;
+  const bytes = isSmall(request) || declaredBytes === undefined ? await body.whole(smallBytes) : undefined;
   if (bytes === undefined) return await order.withCopies(plan, await streamCopies(options, plan, body, declaredBytes));
   const known = await order.withoutBytes(body.facts);
   if (known !== undefined) return known;

@@ -107,6 +107,29 @@ test("Ahead: a repetition at a node that has not heard of the request counts onc
   assert.equal(await cluster.blobCount(), blobsBefore + 2, "its own copies are gone");
 });
 
+test("Ahead: the repetition of a large deposit is answered as the first time, without its bytes being stored", async () => {
+  for (const preconditions of [createOnly, noPreconditions]) {
+    const [name, key, bytes] = [randomUUID(), randomUUID(), someBytes(100_000)];
+    const blobsBefore = await cluster.blobCount();
+    const deposit = () => cluster.deposit(0, name, bytes, { commands: keyed(name, key), preconditions });
+    const again = await depositUnaware(deposit, name, bytes, { commands: keyed(name, key), preconditions });
+    assert.deepEqual([again.outcome, await cluster.blobCount()], ["created", blobsBefore + 2]);
+  }
+});
+
+test("Ahead: a repetition at a node that has not heard of the request brings back bytes whose only holder is down", async (t) => {
+  const [name, key, bytes] = ["only holder", randomUUID(), someBytes(10)];
+  t.after(() => cluster.bringBack(0));
+  const depositAndEnd = async () => {
+    const { record } = await cluster.deposit(0, name, bytes, { commands: keyed(name, key), replicas: 1 });
+    assert.equal(record.holders[0]?.node, cluster.ids[0]);
+    cluster.takeDown(0);
+  };
+  const again = await depositUnaware(depositAndEnd, name, bytes, { commands: keyed(name, key), replicas: 1 });
+  assert.equal(again.outcome, "created");
+  assert.ok((await cluster.retrieve(2, name)).equals(bytes));
+});
+
 test("Ahead: a repetition at a node that has not heard of a refusal for a passing reason is decided anew", async () => {
   const [name, key, bytes] = [parseFileName("passing"), randomUUID(), someBytes(10)];
   await cluster.deposit(0, name, bytes);
@@ -212,6 +235,20 @@ test("Ahead: a request whose node fell silent after its wrong guess was refused 
   await assert.rejects(lost, { code: "upload-aborted" });
   replication.interfere = (_, order) => order();
   const again = await cluster.deposit(2, name, bytes, { commands: keyed(name, key) });
+  assert.equal(again.outcome, "replaced");
+});
+
+test("Ahead: so is one whose other attempt has that guess refused only after this node has passed the barrier", async (t) => {
+  const [name, key, bytes] = [parseFileName("guessed late"), randomUUID(), someBytes(11)];
+  await cluster.deposit(0, name, Buffer.from("text"));
+  const { replication } = cluster.node(1);
+  t.after(() => (replication.interfere = (_, order) => order()));
+  replication.interfere = async (command) => {
+    replication.interfere = (_, order) => order();
+    const guess = { ...command, preconditions: createOnly, asker: { id: keyed(name, key).next() } };
+    return await cluster.node(0).replication.propose(guess);
+  };
+  const again = await cluster.deposit(1, name, bytes, { ...(await provenAt(1)), commands: keyed(name, key) });
   assert.equal(again.outcome, "replaced");
 });
 

@@ -203,6 +203,20 @@ for (const sizeBytes of [10, 200_000])
     assert.equal(await own.blobCount(), blobsBefore);
   });
 
+test("Repeated: a deposit whose file is replaced while its lost bytes come back is answered as the first time", async () => {
+  const own = await DepotCluster.start({ nodes: 3 });
+  const [key, bytes] = [randomUUID(), someBytes(200_000)];
+  const asked = () => ({ replicas: 1, commands: commands("lost", "deposit", key, own.grant) });
+  const first = await own.deposit(0, "lost", bytes, asked());
+  own.takeDown(0);
+  async function* body() {
+    await own.deposit(2, "lost", Buffer.from("newer"));
+    yield bytes;
+  }
+  assert.deepEqual((await own.deposit(1, "lost", bytes, { ...asked(), body: body() })).record, first.record);
+  assert.equal((await own.retrieve(1, "lost")).toString(), "newer");
+});
+
 test("Repeated: an answer tells where the replicas are now, and not where they were", async () => {
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   const { record } = await deposit(0, "held", bytes, key);
