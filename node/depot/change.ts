@@ -8,6 +8,7 @@
 import { DepositoError, type ErrorCode, hasCode } from "../base/errors.ts";
 import { withoutNeedless } from "../catalog/attributes.ts";
 import { type FileTerms, hasTerms } from "../catalog/file-terms.ts";
+import { holdsAt } from "../catalog/level.ts";
 import { indexOfCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
@@ -77,6 +78,9 @@ export async function change<T>(
   steps: Steps<T>,
 ): Promise<T> {
   const sight = new Sight(asked);
+  // Older releases would repeat the refusal of a wrong look, and the ids of a request depend on the group's level.
+  if (asked.commands !== undefined && !holdsAt(readLevel(replication.catalog), "wrong looks are no answers"))
+    await sight.confirm();
   const beganCertain = sight.isCertain;
   try {
     return await attempt(replication, asked, steps, sight);

@@ -4,14 +4,13 @@ import { parseReplicaCount } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isDerivedType } from "../base/media-type.ts";
 import type { FileAttributes } from "../catalog/attributes.ts";
-import { holdsAt } from "../catalog/level.ts";
 import { storingMembers } from "../catalog/members.ts";
 import { rankBeside } from "../catalog/placement.ts";
 import { fileTag } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { enoughCopies } from "../catalog/replica-count.ts";
 import { readRules, rulesFor, usualCount } from "../catalog/rules.ts";
-import { readClient, readFile, readLevel } from "../catalog/tables.ts";
+import { readClient, readFile } from "../catalog/tables.ts";
 import type { BlobFacts, Command, FileRecord, Outcome, Preconditions } from "../catalog/types.ts";
 import { isAtHand } from "./at-hand.ts";
 import { DecidedElsewhere, isUnconditional, order, type Sight } from "./change.ts";
@@ -199,10 +198,8 @@ export class DepositOrder {
     bytes: Pick<DepositCommand, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">,
   ): Promise<Outcome> {
     const { replication, clock, defaultReplicas } = this.#options;
-    const { grant, name, terms, found, isNewVersion, completes, sparesFormer, commands } = this.#asked;
+    const { grant, name, terms, found, isNewVersion, completes, sparesFormer } = this.#asked;
     const { clientId } = grant;
-    const mayErr = commands === undefined || holdsAt(readLevel(replication.catalog), "wrong looks are no answers");
-    if (!mayErr) await this.#sight.confirm();
     const contentType = await this.#typeNow();
     const preconditions = this.#conditionsNow(contentType);
     this.#attributes ??= found === undefined ? terms.attributes : { ...terms.attributes, ...found() };

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { RequestCommands } from "../../node/depot/request-commands.ts";
-import { DepotCluster } from "../support/depot-cluster.ts";
+import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 
 test("Repeated: a request counts once also where the group's level was raised in between", async () => {
   const cluster = await DepotCluster.start({ nodes: 2, level: 2 });
@@ -17,4 +17,23 @@ test("Repeated: a request counts once also where the group's level was raised in
   const newer = await cluster.deposit(0, "a", Buffer.from("newer"));
   assert.deepEqual((await ask(1, "create only")).record, first.record);
   assert.equal((await cluster.record(0, "a")).version, newer.record.version);
+});
+
+test("Repeated: a removal counts once also at a node that has heard neither of it nor of the raised level", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3, level: 2 });
+  const { grant } = cluster;
+  const name = parseFileName("a");
+  const remove = (at: number) => {
+    const { depot, replication } = cluster.node(at);
+    const commands = new RequestCommands({ grant, name, verb: "remove", key: "the key", said: "" });
+    return depot.remove(name, { ...noPreconditions, grant, commands, confirm: () => replication.barrier() });
+  };
+  await cluster.deposit(0, name, Buffer.from("bytes"));
+  cluster.node(1).replication.isCut = true;
+  await cluster.node(0).replication.propose({ type: "raise-level", level: currentLevel });
+  await remove(0);
+  const newer = await cluster.deposit(0, name, Buffer.from("newer"));
+  cluster.node(1).replication.isCut = false;
+  await remove(1);
+  assert.equal((await cluster.record(0, name)).version, newer.record.version);
 });
