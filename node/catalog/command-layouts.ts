@@ -242,7 +242,11 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenBy } },
     level: 3,
   },
-  "remove-key": { fields: { clientId, keyId: clientId }, extras: { provenBy: { number: 1, ...provenBy } }, level: 3 },
+  "remove-key": {
+    fields: { clientId, keyId: clientId },
+    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, ...mark } },
+    level: 3,
+  },
   "remove-client": { fields: { clientId, at }, level: 3 },
   "note-uses": { fields: { uses: many(rowOf({ keyId: clientId, at: whole })) }, level: 3 },
   "set-rules": {

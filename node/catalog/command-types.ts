@@ -79,6 +79,7 @@ export type Command =
       readonly type: "remove-key";
       readonly clientId: ClientId;
       readonly keyId: KeyId;
+      readonly keepsAnswer?: true | undefined;
       readonly provenBy?: SecretMark | undefined;
     }
   /** Refused while the client has files. */

@@ -4,7 +4,6 @@ import type { Pace } from "../base/spare-time.ts";
 import { type AccessKey, decodeKeyId, type KeyId, readAccessKey } from "../catalog/access-keys.ts";
 import { isClientId } from "../catalog/decide-client.ts";
 import { provingKeyRange } from "../catalog/keys.ts";
-import { isRecentCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import type { CatalogReader, ClientRecord } from "../catalog/types.ts";
 import { requireWhole } from "./allowed.ts";
@@ -13,6 +12,7 @@ import { newSecret } from "./clients.ts";
 import { type Grant, hashOf } from "./grant.ts";
 import { KeyUses } from "./key-uses.ts";
 import type { DepotOptions } from "./options.ts";
+import { type AskedSetting, orderOnce } from "./order-once.ts";
 import type { Signers } from "./signers.ts";
 import type { Asked, Credentials } from "./types.ts";
 import { usage } from "./usage.ts";
@@ -37,7 +37,7 @@ export interface KeyVerbs extends ClientVerbs {
     asked?: Partial<Pick<Asked, "hasLeft">> & { readonly credentials?: Credentials | undefined },
   ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
   /** What it has under way ends. @throws {DepositoError} `forbidden`, `key-not-found` */
-  removeKey(grant: Grant, keyId: KeyId, asked?: Partial<Pick<Asked, "hasLeft" | "commands">>): Promise<void>;
+  removeKey(grant: Grant, keyId: KeyId, asked?: AskedSetting): Promise<void>;
   /** Notes that a request was let in, for `usedAt`. */
   noteUse(grant: Grant): void;
   /** The client, with the number and size of the files that are open to the grant. @throws `upload-aborted` once it has left */
@@ -98,16 +98,14 @@ async function removeKey(
   { replication }: Options,
   grant: Grant,
   keyId: KeyId,
-  { hasLeft, commands }: Parameters<KeyVerbs["removeKey"]>[2] = {},
+  asked: AskedSetting = {},
 ): Promise<void> {
   requireWhole(grant, "manage keys");
   const { clientId, provenBy } = grant;
   const { catalog } = replication;
-  const id = commands?.next();
-  if (id !== undefined && isRecentCommand(catalog, id)) return;
+  if (asked.commands?.former(catalog)?.type === "done") return;
   if (readAccessKey(catalog, keyId)?.clientId !== clientId) throw keyNotFound(keyId);
-  const asker = { hasLeft, id };
-  const outcome = await replication.propose({ type: "remove-key", clientId, keyId, provenBy, asker });
+  const outcome = await orderOnce(replication, { type: "remove-key", clientId, keyId, provenBy }, asked);
   if (outcome.type === "refused") throw refusalError(outcome);
 }
 

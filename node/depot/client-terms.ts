@@ -31,6 +31,7 @@ export async function editClient(
   asker: Asker = {},
 ): Promise<ClientRecord> {
   // When the request comes again, another operator may have changed the client since.
+  if (asker.id !== undefined) await replication.barrier();
   const isDone = asker.id !== undefined && isRecentCommand(replication.catalog, asker.id);
   if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, asker });
   const client = readClient(replication.catalog, clientId);

@@ -97,6 +97,8 @@ export async function replaceSecret(
   { secret: given, hasLeft }: NewSecret = {},
 ): Promise<{ readonly secret: string }> {
   const { catalog } = replication;
+  // An operator's request has passed no barrier yet, and may be answered without a command.
+  if (given !== undefined && grant === undefined) await replication.barrier();
   const secret = given ?? newSecret(chance);
   const secretHash = hashOf(secret);
   const hasIt = () => readClient(catalog, clientId)?.secretHash === secretHash;

@@ -11,7 +11,7 @@ import type { RequestCommands } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
 /** A change of what a client has besides files. */
-type Setting = Extract<Command, { readonly type: "set-rules" | "replace-rules" | "set-publication" }>;
+type Setting = Extract<Command, { readonly type: "set-rules" | "replace-rules" | "set-publication" | "remove-key" }>;
 export type AskedSetting = Partial<Pick<Asked, "hasLeft" | "commands">>;
 export type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
 

@@ -289,7 +289,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   ),
   withOptional(
     { type: fc.constant("remove-key" as const), clientId: anyClientId, keyId: anyClientId },
-    { provenBy: anyMark },
+    { provenBy: anyMark, keepsAnswer: fc.constant(true as const) },
   ),
   record({ type: fc.constant("remove-client" as const), clientId: anyClientId, at: anyWhole }),
   record({

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { parseFileName } from "../../node/catalog/names.ts";
 import { readClient } from "../../node/catalog/tables.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import { addedWith } from "../../node/depot/repeated-credentials.ts";
+import { onlyCommand } from "../../node/depot/order-once.ts";
+import { addedWith, givenWith } from "../../node/depot/repeated-credentials.ts";
+import { RequestCommands } from "../../node/depot/request-commands.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 
@@ -155,4 +158,40 @@ test("Clients: a node that is cut off lists none, rather than say what each was 
   cluster.bringBack(2);
   const { clients } = await list();
   assert.equal(clients.find((client) => client.clientId === clientId)?.isDisabled, true);
+});
+
+test("Clients: an operator's repeated request is answered by what holds now, also at a node that lags", async () => {
+  const { clientId } = (await cluster.node(0).depot.registerClient(undefined)).client;
+  const [now, lagging] = [cluster.node(0).depot, cluster.node(1)];
+  const unheard = async (change: () => Promise<unknown>) => {
+    lagging.replication.isCut = true;
+    await change();
+    lagging.replication.isCut = false;
+  };
+  const asker = { id: onlyCommand(randomUUID()) };
+  await now.editClient(clientId, { isDisabled: true }, asker);
+  await unheard(() => now.editClient(clientId, { isDisabled: false }));
+  assert.equal((await lagging.depot.editClient(clientId, { isDisabled: true }, asker)).isDisabled, undefined);
+
+  const given = { secret: givenWith(randomUUID(), clientId) };
+  await now.giveSecret(clientId, given);
+  await unheard(() => now.giveSecret(clientId));
+  await assert.rejects(lagging.depot.giveSecret(clientId, given), { message: /replaced since/ });
+});
+
+test("Clients: the removal of a key that the log has refused is carried out when it comes again", async () => {
+  const { depot } = cluster.node(0);
+  const { client, secret: replaced } = await depot.registerClient(undefined);
+  const { clientId } = client;
+  const before = await depot.authenticate({ clientId, secret: replaced });
+  const { keyId } = (await depot.addKey(before, { label: undefined, can: "read", folder: "", endsAt: undefined })).key;
+  const remove = (grant: Grant) => {
+    const commands = new RequestCommands({ grant, name: parseFileName(keyId), verb: "remove-key", key: "the key" });
+    return depot.removeKey(grant, keyId, { commands });
+  };
+  const grant = await depot.authenticate({ clientId, ...(await depot.giveSecret(clientId)) });
+  await assert.rejects(remove(before), { code: "unauthenticated" });
+  await remove(grant);
+  assert.deepEqual(await depot.keys(grant), []);
+  await remove(grant);
 });
