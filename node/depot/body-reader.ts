@@ -10,7 +10,7 @@ import type { DepositRequest } from "./types.ts";
 /** The fewest and the most bytes that are passed on at once, because each time costs every holder a message. */
 const leastBytes = 32 * 1024;
 const enoughBytes = 256 * 1024;
-/** From this size on a body is hashed beside the event loop; for less, the way there costs more than it saves. */
+/** A body that may have this size is hashed beside the event loop; for less, the way there costs more than it saves. */
 const largeBytes = 1024 * 1024;
 /** So many chunks are joined to one, since a slow client may send one byte in each. */
 const mostChunks = 64;
@@ -113,7 +113,7 @@ export class BodyReader {
   }
 
   get #hashed(): BodyHash {
-    this.#hash ??= (this.#announced.declaredBytes ?? 0) < largeBytes ? hashHere() : hashBeside();
+    this.#hash ??= (this.#announced.declaredBytes ?? this.#maxFileBytes) < largeBytes ? hashHere() : hashBeside();
     return this.#hash;
   }
 

@@ -39,3 +39,13 @@ for (const sizeBytes of [10_000, 100_000])
     for (const at of [0, 1, 2])
       assert.ok((await cluster.retrieve(at, "small")).equals(bytes), `read through node ${at}`);
   });
+
+for (const declaredBytes of [3_000_000, undefined])
+  test(`Deposit: a large body of ${declaredBytes ?? "unknown"} bytes is not hashed on the event loop`, async (t) => {
+    const cluster = await DepotCluster.start({ nodes: 3 });
+    const bytes = someBytes(3_000_000);
+    const update = t.mock.method(Hash.prototype, "update");
+    const { record } = await cluster.deposit(0, "large", bytes, { replicas: 3, declaredBytes });
+    assert.equal(update.mock.callCount(), 0);
+    assert.equal(record.blob.sha256, hash("sha256", bytes));
+  });

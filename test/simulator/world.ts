@@ -188,6 +188,7 @@ function configOf(plan: Plan, ids: readonly NodeId[]): Config {
     })),
     raft: plan.raft,
     repair: { graceMs: 5000, scrubIntervalHours: plan.scrubIntervalHours, maxMiBPerSecond: 64 },
-    limits: { maxFileBytes: 1 << 24, uploadIdleMs: 5000, uploadExpiryMs: 60_000, minFreeBytes },
+    // What may have a MiB is hashed by a thread, which keeps no virtual time.
+    limits: { maxFileBytes: 1 << 19, uploadIdleMs: 5000, uploadExpiryMs: 60_000, minFreeBytes },
   };
 }
