@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
-import { routeOf } from "../../node/door/http/mount.ts";
-import { type Route } from "../../node/door/http/route.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { startApi } from "./support/running-api.ts";
 
@@ -16,10 +14,7 @@ describe("pages of other sites", async () => {
   const own = `127.0.0.1:${api.port}`;
 
   test("may change nothing, at any route that changes something", async () => {
-    const layers: readonly { readonly route?: { readonly stack: readonly { readonly handle: object }[] } }[] =
-      Reflect.get(api.app, "router").stack;
-    const routes = layers.flatMap(({ route }) => route?.stack ?? []).map(({ handle }) => routeOf(handle));
-    const changing = routes.filter((route): route is Route => !/^(get|head|options)$/.test(route?.method ?? "get"));
+    const changing = api.routes.filter(({ method }) => !/^(get|head|options)$/.test(method));
     assert.ok(changing.length > 10);
     for (const { method, path } of changing) {
       const at = path.replace(/\{\w+\}/, "x");

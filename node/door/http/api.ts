@@ -11,10 +11,12 @@ import { httpProtocol } from "./http-protocol.ts";
 import { mountRoutes } from "./mount.ts";
 import type { PageOptions } from "./page-files.ts";
 import { ProblemHandler } from "./problem-handler.ts";
+import type { Route } from "./route.ts";
 import { apiRoutes } from "./routes.ts";
 
 export interface Api {
   readonly app: Express;
+  readonly routes: readonly Route[];
   readonly server: Server;
   /** Ends the event streams, which otherwise keep the server from closing. */
   readonly endStreams: () => void;
@@ -36,7 +38,8 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const shares = options.shares ?? newDoorShares(options);
   const streams = new EventStreams(options.limits.eventStreams);
   const authenticator = new Authenticator(options);
-  const app = mountRoutes(apiRoutes(options, metrics, { streams, long: shares.long, authenticator }), {
+  const routes = apiRoutes(options, metrics, { streams, long: shares.long, authenticator });
+  const app = mountRoutes(routes, {
     clock: options.clock,
     authenticator,
     access: new ClientAccess({ ...options, shares }),
@@ -46,5 +49,5 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute });
   const server = createDoorServer({ ...options, app, protocol, shares, requests: metrics });
-  return { app, server, endStreams: () => streams.end() };
+  return { app, routes, server, endStreams: () => streams.end() };
 }

@@ -21,13 +21,6 @@ export interface MountOptions {
   readonly pace: DoorPace;
 }
 
-const mounted = new WeakMap<object, Route>();
-
-/** The route of a handler in the Express router; undefined for other handlers. */
-export function routeOf(handler: object): Route | undefined {
-  return mounted.get(handler);
-}
-
 /** Mounts the routes; other requests are answered 405 with `Allow`, or 404. */
 export function mountRoutes(routes: readonly Route[], options: MountOptions): express.Express {
   const { clock, problems, pace } = options;
@@ -39,12 +32,10 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
       response.locals.route = path;
       return { request, response, target: requestTarget(request.url), clock, pace };
     };
-    for (const route of group) {
-      const handler = (request: express.Request, response: Reply): Promise<void> =>
-        handle(route, options, exchangeOf(request, response));
-      mounted.set(handler, route);
-      mount[route.method](handler);
-    }
+    for (const route of group)
+      mount[route.method]((request: express.Request, response: Reply) =>
+        handle(route, options, exchangeOf(request, response)),
+      );
     const allow = allowedMethods(group);
     mount.all((request: express.Request, response: Reply) => refuseMethod(allow, exchangeOf(request, response)));
   }

@@ -14,6 +14,7 @@ import type { AuditLog } from "../../../node/door/audit-log.ts";
 import { type ApiConfig, type ApiLimits, defaultApiLimits } from "../../../node/door/context.ts";
 import { createApi } from "../../../node/door/http/api.ts";
 import type { PageFiles } from "../../../node/door/http/page-files.ts";
+import type { Route } from "../../../node/door/http/route.ts";
 import { simulatedPlace } from "../../storage/test-disks.ts";
 import { collect, DepotCluster, type DepotNode } from "../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
@@ -47,6 +48,7 @@ export interface ApiSettings {
 /** A listening API at the first of three nodes in this process, with one registered client. */
 export interface RunningApi {
   readonly app: Express;
+  readonly routes: readonly Route[];
   readonly server: Server;
   readonly endStreams: () => void;
   readonly port: number;
@@ -119,7 +121,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
       yield Buffer.from("a backup");
     },
   };
-  const { app, server, endStreams } = createApi({
+  const { app, routes, server, endStreams } = createApi({
     depot,
     replication: { readiness: () => running.readiness, raft: () => replication.raft() },
     doors: () => running.doors,
@@ -136,7 +138,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     onFatal: (error) => fatal.push(error),
     limits: { ...defaultApiLimits, ...settings.limits },
   });
-  const undocumented = watchUndocumented(app, server);
+  const undocumented = watchUndocumented(routes, server);
   const port = await listenOnFreePort(server);
   // Commands try the addresses that they are told of, and must not reach another program there.
   running.doors = cluster.ids.map((id) => ({ id, api: { host: "127.0.0.1", port }, isSecure: false }));
@@ -147,6 +149,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   const client = { clientId: cluster.client, secret: cluster.secret, basic: basicOf(cluster.client, cluster.secret) };
   return Object.assign(running, {
     app,
+    routes,
     server,
     endStreams,
     port,
