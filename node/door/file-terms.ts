@@ -88,9 +88,10 @@ export function termsInFields(headers: IncomingHttpHeaders, contentType?: string
 /** As header fields of an answer. */
 export function termsFields(record: FileRecord): Record<string, string | number> {
   const told = Object.entries(termsJson(record)) as [TermName, string | number][];
-  return Object.fromEntries(
-    told.map(([name, value]) => [termFields[name], typeof value === "string" ? bytesOf(value) : value]),
-  );
+  // A type is kept as the bytes of its field already.
+  const fieldOf = (name: TermName, value: string | number) =>
+    typeof value === "string" && name !== "contentType" ? bytesOf(value) : value;
+  return Object.fromEntries(told.map(([name, value]) => [termFields[name], fieldOf(name, value)]));
 }
 
 function bytesOf(text: string): string {

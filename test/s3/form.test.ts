@@ -83,8 +83,10 @@ test("S3 form: a file is held against the checksum that its page says, of which 
 });
 
 test("S3 form: what no header field takes is refused, before it is kept with a file", async () => {
-  const sent = await post({ key: "broken", "cache-control": "no-store\r\nx: y" });
-  assert.equal(sent.status, 400, sent.text);
+  for (const field of [{ "cache-control": "no-store\r\nx: y" }, { "x-amz-meta-my title": "a cat" }]) {
+    const sent = await post({ key: "broken", ...field });
+    assert.equal(sent.status, 400, sent.text);
+  }
   assert.equal((await door.ask("HEAD", "/photos/broken")).status, 404);
 });
 

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { parseFileName } from "../../node/catalog/names.ts";
+import { noPreconditions } from "../support/depot-cluster.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { openDoor } from "./support/open-door.ts";
 
@@ -153,4 +155,33 @@ test("API: a key that came with a rename which may replace a file is not for one
   };
   for (let times = 0; times < 2; times += 1) assert.equal((await rename(true)).status, 200);
   assert.match((await rename(false)).bytes.toString(), /Idempotency-Key/);
+});
+
+test("Door: a type that S3 took with other letters than ASCII is given back as it came", async () => {
+  const type = Buffer.from('application/pdf; name="Müller.pdf"').toString("latin1");
+  await s3.ask("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
+  for (const { headers } of [await s3.ask("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
+    assert.equal(headers["content-type"], type);
+});
+
+test("S3: a header field that is too long to be kept is refused by its name, before any part is sent", async () => {
+  for (const field of ["Content-Type", "Content-Disposition"])
+    for (const [method, url] of [
+      ["PUT", "/photos/long"],
+      ["POST", "/photos/long?uploads"],
+    ] as const) {
+      const { status, text } = await s3.ask(method, url, {
+        headers: { [field.toLowerCase()]: `a/${"b".repeat(5000)}` },
+      });
+      assert.deepEqual([status, text.includes(field)], [400, true], `${method}: ${text}`);
+    }
+});
+
+test("S3: metadata that a former release kept under a name that no header field has does not keep the object from being read", async () => {
+  await s3.ask("PUT", "/photos/named", { body: "bytes" });
+  const terms = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
+  const name = parseFileName("photos/named");
+  await cluster.node(0).depot.edit({ grant: cluster.grant, name, terms, preconditions: noPreconditions });
+  const { status, headers } = await s3.ask("GET", "/photos/named");
+  assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
 });

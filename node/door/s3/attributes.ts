@@ -3,6 +3,7 @@ import { givenType } from "../../base/media-type.ts";
 import type { S3Settings } from "../../base/settings.ts";
 import type { Checksum, FileAttributes } from "../../catalog/attributes.ts";
 import type { FileTerms } from "../../catalog/file-terms.ts";
+import { maxAttributeLength, maxContentTypeLength } from "../../catalog/limits.ts";
 import { keptFields } from "../file-facts.ts";
 import { termsInFields } from "../file-terms.ts";
 import { checksumField } from "./checksums.ts";
@@ -13,6 +14,8 @@ const maxMetadataBytes = 2048;
 const maxTags = 10;
 const maxBucketTags = 50;
 const metadataPrefix = "x-amz-meta-";
+/** What the name of a header field is made of (RFC 9110 §5.6.2); forms and links can bring other names. */
+const token = /^[\w!#$%&'*+.^`|~-]*$/;
 
 const kept = Object.entries(keptFields) as [keyof typeof keptFields, string][];
 
@@ -35,11 +38,15 @@ export function fieldFrom(name: string, value: string): string {
   return Buffer.from(value).toString("latin1");
 }
 
-/** What a request says of its object. @throws {S3Error} `MetadataTooLarge`, `InvalidTag`, `InvalidStorageClass` */
+/**
+ * What a request says of its object.
+ * @throws {S3Error} `MetadataTooLarge`, `InvalidTag`, `InvalidStorageClass`, `InvalidArgument`, `InvalidRequest`
+ */
 export function objectTerms(headers: IncomingHttpHeaders, settings: S3Settings): FileTerms {
   const { replicas = replicasOfClass(String(headers["x-amz-storage-class"] ?? ""), settings), attributes } =
     termsInFields(headers);
   const contentType = givenType(headers["content-type"]) ?? "binary/octet-stream";
+  refuseLonger("Content-Type", contentType, maxContentTypeLength);
   return { replicas, contentType, attributes: { ...attributes, ...attributesIn(headers) } };
 }
 
@@ -47,7 +54,9 @@ function attributesIn(headers: IncomingHttpHeaders): FileAttributes {
   const fields = kept.flatMap(([name, field]) => {
     const value = headers[field.toLowerCase()];
     const text = name === "contentEncoding" ? codingOf(String(value ?? "")) : value;
-    return text === undefined ? [] : [[name, text] as const];
+    if (text === undefined) return [];
+    refuseLonger(field, String(text), maxAttributeLength);
+    return [[name, text] as const];
   });
   const metadata = metadataIn(headers);
   const tags = headers["x-amz-tagging"];
@@ -58,6 +67,11 @@ function attributesIn(headers: IncomingHttpHeaders): FileAttributes {
     ...lockIn(headers),
     ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(tags)]) } : {}),
   };
+}
+
+/** The log would refuse it too, but only after all bytes were sent. */
+function refuseLonger(field: string, text: string, mostBytes: number): void {
+  if (text.length > mostBytes) throw new S3Error("InvalidRequest", `${field} may have ${mostBytes} bytes at most`);
 }
 
 /** `aws-chunked` says how the request was sent, and nothing of the object. */
@@ -73,6 +87,12 @@ function metadataIn(headers: IncomingHttpHeaders): Readonly<Record<string, strin
       ? [[name.slice(metadataPrefix.length), value] as const]
       : [],
   );
+  const odd = fields.find(([name]) => !token.test(name));
+  if (odd !== undefined)
+    throw new S3Error(
+      "InvalidArgument",
+      `${metadataPrefix}${odd[0]} has characters that no name of a header field takes`,
+    );
   const sizeBytes = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
   if (sizeBytes > maxMetadataBytes)
     throw new S3Error("MetadataTooLarge", "Your metadata headers exceed the maximum allowed metadata size", {
@@ -104,7 +124,11 @@ export function addAttributes(
   checksum: Checksum | undefined,
 ): void {
   const { metadata = {}, tags = {} } = attributes;
-  for (const name in metadata) headers[metadataPrefix + name] = metadata[name];
+  let missingCount = 0;
+  // Former releases kept any name; S3 counts those that it cannot send.
+  for (const name in metadata)
+    if (token.test(name)) headers[metadataPrefix + name] = metadata[name];
+    else headers["x-amz-missing-meta"] = ++missingCount;
   const tagCount = Object.keys(tags).length;
   if (tagCount > 0) headers["x-amz-tagging-count"] = tagCount;
   if (checksum === undefined) return;
