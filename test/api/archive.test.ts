@@ -205,6 +205,20 @@ describe("POST /v1/archive", () => {
     assert.equal(await bytesOf("a.txt"), "two");
   });
 
+  test("that broke off behind a small and a large file of one name goes on with the third", async () => {
+    const parts = ["one", "2".repeat(70_000), "three"].map((text) =>
+      archiveOf({ "a.txt": text }).subarray(0, -tarEnd.length),
+    );
+    const sendFirst = (count: number) =>
+      send(Buffer.concat([...parts.slice(0, count), tarEnd]), { "idempotency-key": "third" });
+    await sendFirst(2);
+    assert.deepEqual(outcomes(await sendFirst(3)).at(-1), ["a.txt", "replaced"]);
+    assert.equal(await bytesOf("a.txt"), "three");
+    await cluster.deposit(0, `${folder}a.txt`, Buffer.from("newer"));
+    await sendFirst(3);
+    assert.equal(await bytesOf("a.txt"), "newer");
+  });
+
   test("that is sent again puts no file that had found no room over a later one of its name", async (t) => {
     const { depot } = cluster.node(0);
     const setQuota = (quotaBytes: number) => depot.editClient(cluster.client, { quotaBytes });

@@ -27,8 +27,8 @@ const mayPass: ReadonlySet<ErrorCode> = new Set([
   "too-many-requests",
   "no-quorum",
 ]);
-/** So many of these are remembered. */
-const mostPutOff = 100_000;
+/** So many names are remembered of such files, and of those that went by themselves. */
+const mostNames = 100_000;
 
 /** What came of a file of the archive. */
 export interface Received {
@@ -58,6 +58,8 @@ export class ArchiveReceiver {
   readonly #gathered = new Map<string, SmallDeposit | Refused>();
   /** The files that were refused in a way that may pass; undefined: the request has no key, so all of it is done anew. */
   readonly #putOff: Map<string, ErrorCode> | undefined;
+  /** A repeated request finds these among no batch, and would take a later small file of the name for an earlier one. */
+  readonly #passed = new Set<string>();
   #gatheredBytes = 0;
   /** Whether a group that is under way has met a refusal of all. */
   #isRefused = false;
@@ -110,7 +112,8 @@ export class ArchiveReceiver {
     if (earlier !== undefined) return this.#gather(name, { refusal: afterRefused(earlier) });
     const file = orRefused(() => fileIn(entry, this.#common));
     if ("refusal" in file) return this.#gather(name, file);
-    if (entry.sizeBytes <= smallBytes) return this.#gather(name, { ...file, bytes: await this.#reader.whole() });
+    if (entry.sizeBytes <= smallBytes && !this.#passed.has(name))
+      return this.#gather(name, { ...file, bytes: await this.#reader.whole() });
     this.#sendGathered();
     await this.#pass(name, file, entry.sizeBytes);
   }
@@ -138,6 +141,7 @@ export class ArchiveReceiver {
 
   /** Resolves when its bytes are through, or not wanted: then the next file may come. */
   async #pass(name: string, file: ArchivedFile, sizeBytes: number): Promise<void> {
+    if (this.#passed.size < mostNames) this.#passed.add(name);
     const body = new PassedBody(this.#reader);
     const deposited = this.#depot.deposit({
       ...askedOf(this.#asked, "deposit", file),
@@ -170,7 +174,7 @@ export class ArchiveReceiver {
   }
 
   #notePutOff({ name, result }: Received): void {
-    if (this.#putOff === undefined || this.#putOff.size >= mostPutOff) return;
+    if (this.#putOff === undefined || this.#putOff.size >= mostNames) return;
     if ("refusal" in result && mayPass.has(result.refusal.code)) this.#putOff.set(name, result.refusal.code);
   }
 
