@@ -2,6 +2,7 @@ import type { FileName } from "../catalog/names.ts";
 import type { Grant } from "../depot/grant.ts";
 import { type RepeatedRequest, RequestCommands } from "../depot/request-commands.ts";
 import type { Asked } from "../depot/types.ts";
+import { conditionFields } from "./conditions.ts";
 import type { Exchange, Reply } from "./exchange.ts";
 import { keyOf } from "./headers/idempotency-key.ts";
 
@@ -20,7 +21,7 @@ export function clientOf(response: Reply): Required<Pick<Asked, "hasLeft" | "whe
 
 /** As they were sent: a date is made a tag of the present file before the request is carried out. */
 function conditionsOf({ headersDistinct }: Exchange["request"]): string {
-  return JSON.stringify(["if-match", "if-none-match", "if-unmodified-since"].map((name) => headersDistinct[name]));
+  return JSON.stringify(conditionFields.map((name) => headersDistinct[name]));
 }
 
 /** The terms that every change of a file has, by its request. @throws {DepositoError} `invalid-header` */

@@ -62,6 +62,9 @@ function isNewer(changedMs: number, since: number | undefined): boolean {
   return since !== undefined && wholeSecondMs(changedMs) > since;
 }
 
+/** The header fields that make a change conditional. */
+export const conditionFields = ["if-match", "if-none-match", "if-unmodified-since"] as const;
+
 /** No file has it, so the log refuses the change. */
 const tagOfNone = '""';
 

@@ -264,6 +264,15 @@ describe("POST /v1/archive", () => {
     assert.deepEqual([replicas, contentType], [1, "text/x-own"]);
   });
 
+  test("refuses If-Unmodified-Since, of all files and of one, and replaces nothing", async () => {
+    await send(archiveOf({ "a.txt": "one" }));
+    const past = "Sun, 06 Nov 1994 08:49:37 GMT";
+    assert.equal((await send(archiveOf({ "a.txt": "two" }), { "if-unmodified-since": past })).status, 400);
+    const own = await send(archiveOf({ "a.txt": "two" }, { "DEPOSITO.If-Unmodified-Since": past }));
+    assert.deepEqual(outcomes(own), [["a.txt", "refused"]]);
+    assert.equal(await bytesOf("a.txt"), "one");
+  });
+
   test("counts once when it is sent again with its key, whatever came in between", async () => {
     const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
     const headers = { "idempotency-key": "a-key" };

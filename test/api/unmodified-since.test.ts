@@ -77,3 +77,25 @@ test("If-Unmodified-Since: the OpenAPI document has it wherever it is honoured",
   for (const { parameters } of [files.put, files.delete, records.patch])
     assert.ok(parameters.some(({ name }: { name: string }) => name === "If-Unmodified-Since"));
 });
+
+test("Conditions: a change that cannot decide one refuses it, and does not go on without it", async () => {
+  await file("put", "kept").send("first");
+  const changes = [
+    ["post", "/v1/changes", { changes: [{ name: "kept", remove: true }] }],
+    ["post", "/v1/versions/kept", { version: 1 }],
+    ["delete", "/v1/versions/kept", undefined],
+    ["post", "/v1/reverts", { prefix: "", to: "2020-01-01T00:00:00Z" }],
+    ["patch", "/v1/rules", { folder: "logs/", deleteAfterDays: 1 }],
+    ["put", "/v1/public-folders/shown/", { name: "shown" }],
+  ] as const;
+  const conditions = { "If-Match": '"other"', "If-None-Match": "*", "If-Unmodified-Since": new Date(0).toUTCString() };
+  for (const [verb, path, body] of changes)
+    for (const [field, value] of Object.entries(conditions))
+      assertProblem(
+        await http[verb](path)
+          .set({ Authorization: client.basic, [field]: value })
+          .send(body),
+        "invalid-header",
+      );
+  assert.equal((await file("get", "kept")).status, 200);
+});

@@ -185,3 +185,14 @@ test("S3: metadata that a former release kept under a name that no header field 
   const { status, headers } = await s3.ask("GET", "/photos/named");
   assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
 });
+
+test("Door: the tag that a browser was shown is a condition wherever a file is changed", async () => {
+  const shownTag = async () => {
+    await ask("PUT", "/v1/files/photos/shown", {}, "shown");
+    return String((await ask("HEAD", "/v1/files/photos/shown", { "sec-fetch-dest": "document" })).headers.etag);
+  };
+  const changes = [{ name: "photos/shown", remove: true, ifMatch: await shownTag() }];
+  const many = await ask("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
+  assert.match(many.text, /"removed"/);
+  assert.equal((await s3.ask("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status, 204);
+});

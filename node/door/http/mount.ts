@@ -2,6 +2,7 @@ import express from "express";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { ClientAccess } from "../client-access.ts";
+import { conditionFields } from "../conditions.ts";
 import type { ApiOptions } from "../context.ts";
 import type { DoorPace } from "../door-pace.ts";
 import type { Exchange, Reply } from "../exchange.ts";
@@ -9,7 +10,7 @@ import { sendEmpty } from "../reply.ts";
 import { requestTarget } from "../target.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { ProblemHandler } from "./problem-handler.ts";
-import type { Route } from "./route.ts";
+import { isChange, type Route } from "./route.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
@@ -52,6 +53,7 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (isBrief) await leavingsAreHeard(clock);
   if (response.destroyed) return;
   if (route.path.startsWith("/v1/") && route.describe.request?.query === undefined) readQuery(exchange, noQuery);
+  if (isChange(route.method) && route.readsConditions !== true) refuseConditions(request);
   if (route.auth === "none") return route.handle(exchange);
   const proveAgain = () => authenticator.identify(request, response, "client");
   if ("handleAhead" in route) {
@@ -70,6 +72,13 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (route.auth !== "client") return route.handle(exchange, grant);
   invariant(grant !== undefined, () => `${route.path} was opened to ${caller.type}`);
   return route.handle(exchange, grant);
+}
+
+/** A condition that is passed over would protect nothing. @throws {DepositoError} `invalid-header` */
+function refuseConditions({ headers }: express.Request): void {
+  const field = conditionFields.find((name) => headers[name] !== undefined);
+  if (field !== undefined)
+    throw new DepositoError("invalid-header", `${field} cannot be decided for this request: leave it out`);
 }
 
 /**

@@ -6,7 +6,7 @@ import { bodyProblems } from "./json-body.ts";
 import { operationNames } from "./operation-names.ts";
 import { problemMediaType } from "./problem-document.ts";
 import { type ProblemCode, problems } from "./problems.ts";
-import type { AuthRule, Description, Route } from "./route.ts";
+import { type AuthRule, isChange, type Route } from "./route.ts";
 
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
@@ -56,8 +56,9 @@ export function openApiDocument(routes: readonly Route[]): Document {
     scheme: "bearer",
     description: "The admin token",
   });
-  for (const { method, path, auth, describe } of routes) {
-    const codes = [...(describe.problems ?? []), ...impliedBy(path, describe), ...byRule[auth], ...always];
+  for (const route of routes) {
+    const { method, path, auth, describe } = route;
+    const codes = [...(describe.problems ?? []), ...impliedBy(route), ...byRule[auth], ...always];
     registry.registerPath({
       method,
       path,
@@ -86,9 +87,13 @@ export function openApiDocument(routes: readonly Route[]): Document {
   });
 }
 
-function impliedBy(path: string, { request }: Description): readonly ProblemCode[] {
-  const hasJson = request?.body?.content["application/json"] !== undefined;
-  return [...(path.startsWith("/v1/") ? (["invalid-query"] as const) : []), ...(hasJson ? bodyProblems : [])];
+function impliedBy({ method, path, describe }: Route): readonly ProblemCode[] {
+  const hasJson = describe.request?.body?.content["application/json"] !== undefined;
+  return [
+    ...(path.startsWith("/v1/") ? (["invalid-query"] as const) : []),
+    ...(isChange(method) ? (["invalid-header"] as const) : []),
+    ...(hasJson ? bodyProblems : []),
+  ];
 }
 
 /** One response for each status; problems that share one are listed together. */

@@ -22,6 +22,8 @@ interface Declaration {
   /** As in the OpenAPI document: `{parameter}` stands for a part of the path; `{name}` at the end takes all the rest, raw. */
   readonly path: string;
   readonly describe: Description;
+  /** It decides the conditions of its request, or refuses them itself; other changes refuse them all. */
+  readonly readsConditions?: true;
 }
 
 /** One method of one path: who may use it, what it is documented as, and what it does. */
@@ -42,3 +44,8 @@ export type Route = Declaration &
       }
     | { readonly auth: "none" | "operator"; readonly handle: (exchange: Exchange) => Promise<void> | void }
   );
+
+/** Whether a route of this method may change something. */
+export function isChange(method: Route["method"]): boolean {
+  return method !== "get" && method !== "head" && method !== "options";
+}

@@ -27,6 +27,7 @@ export function honouringDate(
   if ("handleAhead" in route)
     return {
       ...route,
+      readsConditions: true,
       handleAhead: async (exchange, ahead) => {
         if (exchange.request.headers["if-unmodified-since"] !== undefined) {
           await ahead.confirm();
@@ -38,6 +39,7 @@ export function honouringDate(
   if (route.auth !== "client") return route;
   return {
     ...route,
+    readsConditions: true,
     handle: async (exchange: Exchange, grant: Grant) => {
       await pin(exchange, grant);
       await route.handle(exchange, grant);

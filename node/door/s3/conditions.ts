@@ -3,7 +3,7 @@ import { modifiedAtOf } from "../../catalog/file-changes.ts";
 import { fileTag, recordTag } from "../../catalog/preconditions.ts";
 import type { FileRecord, Preconditions } from "../../catalog/types.ts";
 import { evaluateRead, pinnedByDate, wholeSecondMs } from "../conditions.ts";
-import { parseIfMatch, parseIfNoneMatch } from "../headers/entity-tags.ts";
+import { parseIfMatch, parsePreconditions } from "../headers/entity-tags.ts";
 import { conditionFailed, S3Error } from "./errors.ts";
 import { fileNameOf, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isLaterAttempt } from "./invocation.ts";
@@ -57,7 +57,7 @@ export async function writeConditions(
     changedMs: modifiedAtOf,
     mayBeRepeated: isLaterAttempt(exchange),
   });
-  return { ifMatch: parseIfMatch(pinned["if-match"]), ifNoneMatch: parseIfNoneMatch(pinned["if-none-match"]) };
+  return parsePreconditions(pinned);
 }
 
 /**

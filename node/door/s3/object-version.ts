@@ -7,6 +7,7 @@ import type { FileRecord } from "../../catalog/types.ts";
 import type { VersionEdit } from "../../depot/s3-versions/edit.ts";
 import { parseVersionId, type VersionId, versionIdOf } from "../../depot/s3-versions/version-id.ts";
 import type { Retrieval } from "../../depot/types.ts";
+import { conditionFields } from "../conditions.ts";
 import { editConditions } from "./conditions.ts";
 import { noSuchVersion, S3Error } from "./errors.ts";
 import { prefixOf, type S3Exchange, type S3Options, soughtNameOf } from "./exchange.ts";
@@ -57,7 +58,7 @@ export async function changeAsked(
     if (record === undefined) throw noSuchVersion();
     return record;
   }
-  const isConditional = ["if-match", "if-none-match", "if-unmodified-since"].some((field) => field in request.headers);
+  const isConditional = conditionFields.some((field) => field in request.headers);
   return await options.depot.edit({
     name,
     terms: { attributes },

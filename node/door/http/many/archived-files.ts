@@ -6,7 +6,7 @@ import type { FileTerms } from "../../../catalog/file-terms.ts";
 import { type FileName, parseFileName } from "../../../catalog/names.ts";
 import type { Preconditions } from "../../../catalog/types.ts";
 import { termsInTexts } from "../../file-terms.ts";
-import { parseIfMatch, parseIfNoneMatch } from "../../headers/entity-tags.ts";
+import { parsePreconditions } from "../../headers/entity-tags.ts";
 
 /** What holds for each file of an archive that says nothing else. */
 export interface CommonTerms {
@@ -41,6 +41,7 @@ export function fileIn(entry: TarEntry, { prefix, terms, preconditions }: Common
     (term) => said(termFields[term]),
     (term) => termFields[term],
   );
+  const { ifMatch = preconditions.ifMatch, ifNoneMatch = preconditions.ifNoneMatch } = conditionsIn(said);
   return {
     name,
     terms: {
@@ -48,11 +49,15 @@ export function fileIn(entry: TarEntry, { prefix, terms, preconditions }: Common
       contentType: own.contentType ?? terms.contentType,
       attributes: { ...sourceOf(entry), ...terms.attributes, ...own.attributes },
     },
-    preconditions: {
-      ifMatch: parseIfMatch(said("If-Match")) ?? preconditions.ifMatch,
-      ifNoneMatch: parseIfNoneMatch(said("If-None-Match")) ?? preconditions.ifNoneMatch,
-    },
+    preconditions: { ifMatch, ifNoneMatch },
   };
+}
+
+/** Those of the request, or of one entry. @throws {DepositoError} `invalid-header` */
+export function conditionsIn(said: (field: string) => string | undefined): Preconditions {
+  if (said("If-Unmodified-Since") !== undefined)
+    throw new DepositoError("invalid-header", "If-Unmodified-Since cannot be decided in an archive: say If-Match");
+  return parsePreconditions({ "if-match": said("If-Match"), "if-none-match": said("If-None-Match") });
 }
 
 /** The time and the permissions of the client's own file. No program could read one without any: who writes such an entry knows neither. */

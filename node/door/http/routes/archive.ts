@@ -7,12 +7,12 @@ import type { ApiOptions } from "../../context.ts";
 import type { ConcernedFile, Exchange } from "../../exchange.ts";
 import { fileBody } from "../../file-body.ts";
 import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
-import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { keyOf } from "../../headers/idempotency-key.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import type { WaitingLine } from "../../waiting-line.ts";
 import { repeatable } from "../descriptions.ts";
 import { refuseContentCoding } from "../json-body.ts";
+import { conditionsIn } from "../many/archived-files.ts";
 import { askedOfMany } from "../many/asked-of-many.ts";
 import { LineAnswer, linesMediaType } from "../many/line-answer.ts";
 import { ArchiveReceiver, archiveBytes, type Received } from "../many/receive-archive.ts";
@@ -30,6 +30,7 @@ export function archiveInRoute(options: ApiOptions, metrics: HttpMetrics, long: 
     path: "/v1/archive",
     auth: "client",
     describe: describeIn,
+    readsConditions: true,
     handle: (exchange, grant) => receive(options, metrics, long, exchange, grant),
   };
 }
@@ -46,7 +47,11 @@ async function receive(
   refuseContentCoding(exchange);
   if (!request.is([tarMediaType, "application/octet-stream"]))
     throw new DepositoError("unsupported-media-type", `send a tar archive, as Content-Type: ${tarMediaType}`);
-  const common = { prefix, terms: termsInFields(request.headers), preconditions: parsePreconditions(request.headers) };
+  const common = {
+    prefix,
+    terms: termsInFields(request.headers),
+    preconditions: conditionsIn((field) => request.get(field)),
+  };
   const asked = askedOfMany(exchange, grant);
   await long.enter(grant.clientId, response, archiveBytes);
   const body = fileBody(options, exchange);

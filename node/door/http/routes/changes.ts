@@ -7,7 +7,7 @@ import type { ChangeAnswer, FileChange } from "../../../depot/many/types.ts";
 import type { Depot } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import { termsIn } from "../../file-terms.ts";
-import { parseIfMatch, parseIfNoneMatch } from "../../headers/entity-tags.ts";
+import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { sendLongJson } from "../../reply.ts";
 import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
 import { documents, repeatable } from "../descriptions.ts";
@@ -63,7 +63,7 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
 
 /** @throws {DepositoError} `invalid-name`, `invalid-header` */
 function parseChange(json: ChangeJson): FileChange {
-  const preconditions = { ifMatch: parseIfMatch(json.ifMatch), ifNoneMatch: parseIfNoneMatch(json.ifNoneMatch) };
+  const preconditions = parsePreconditions({ "if-match": json.ifMatch, "if-none-match": json.ifNoneMatch });
   const common = { name: parseFileName(json.name), preconditions };
   if ("remove" in json) return { type: "remove", ...common };
   if ("deposit" in json) {

@@ -16,6 +16,7 @@ import { refuseMisplaced } from "../uploads/upload-terms.ts";
 export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
   const answer = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
     auth: "client" as const,
+    readsConditions: true as const,
     handle: (exchange: Exchange, grant: Grant) =>
       handle(options, metrics, { exchange, grant, method: methodOf(exchange) }),
   });
