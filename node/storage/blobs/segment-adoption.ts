@@ -6,7 +6,7 @@ import type { SegmentAppender } from "./segment-appender.ts";
 import { eventsIn } from "./segment-contents.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import { blobRecordBytes, spotOf } from "./segment-format.ts";
-import { isBefore, type LastRecord, lastOf, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
+import { isBefore, type LastRecord, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
 
 export interface AdoptionOptions {
   readonly files: SegmentFiles;
@@ -40,7 +40,8 @@ export interface Adoption {
  *   it has nothing, or a damaged row                          the record counts again
  *
  * What counts again is listed like every blob, so garbage collection holds it against the catalog, and removes it if no row names it.
- * @throws what the disk says of what it does not show now; {DepositoError} `storage-unreadable` when the segment is not there; the signal's reason
+ * @throws what the disk says of what it does not show now; {DepositoError} `storage-unreadable` when the segment is not there, or the index
+ *   cannot be read; the signal's reason
  */
 export async function adoptSegment(options: AdoptionOptions, segment: number, signal: AbortSignal): Promise<Adoption> {
   const { files, appender, pace } = options;
@@ -75,7 +76,7 @@ export async function adoptSegment(options: AdoptionOptions, segment: number, si
         // Of a blob that has another record here, that one is known first.
         if (unknown.has(blobId)) await adopt();
         await renewFrom(options, row);
-        const was = lastOf(options.index, blobId);
+        const was = options.index.last(blobId);
         if (await countsAgain(files, row, was)) unknown.set(blobId, { row, was });
         if (!isLater(was, row)) here.push(blobId);
         isNeeded ||= isNeededThere(was, row);
@@ -105,7 +106,7 @@ async function countsAgain(files: SegmentFiles, row: SegmentRow, was: Unknown["w
  * later one would take its place back as soon as that one's segment is looked at.
  */
 async function renewFrom({ files, index, appender }: AdoptionOptions, row: SegmentRow): Promise<void> {
-  const later = lastOf(index, row.blob.blobId);
+  const later = index.last(row.blob.blobId);
   if (!isLater(later, row) || (await wholeAt(files, later)) !== undefined) return;
   const found = await wholeAt(files, row);
   if (found === undefined || found.header.blob.sha256 !== later.blob.sha256) return;

@@ -105,14 +105,19 @@ export class SegmentIndex {
     return { index: new SegmentIndex(await withNotes(await createLevel(level)), options), checkpoint: 0 };
   }
 
-  /** Where a blob lies; undefined: in no segment, as far as this is known. @throws {DepositoError} as `last` */
+  /**
+   * Where a blob lies; undefined: in no segment, as far as this is known.
+   * @throws {DepositoError} as `last`; `storage-unreadable` also when the row is damaged: that says nothing of the blob.
+   */
   get(blobId: BlobId): SegmentRow | undefined {
     const last = this.last(blobId);
+    if (last === "damaged")
+      throw new DepositoError("storage-unreadable", `where blob ${blobId} lies must be read from the segments again`);
     return last?.blob === undefined ? undefined : last;
   }
 
-  /** @throws {DepositoError} `storage-unreadable` when the row is damaged: that says nothing of the blob; `storage-failed` when LevelDB is. */
-  last(blobId: BlobId): LastRecord | undefined {
+  /** @throws {DepositoError} `storage-unreadable` when the disk does not show the row now; `storage-failed` when LevelDB is damaged. */
+  last(blobId: BlobId): LastRecord | "damaged" | undefined {
     for (const changes of [this.#fresh, this.#leaving]) if (changes.has(blobId)) return changes.get(blobId);
     const key = keyOf(blobId);
     if (!this.#known.mayHave(key)) return undefined;
@@ -122,11 +127,7 @@ export class SegmentIndex {
     } catch (error) {
       throw this.#failure(`the index of the segments, asked for blob ${blobId},`, error);
     }
-    if (value === undefined) return undefined;
-    const last = this.#decode({ key, value });
-    if (last === undefined)
-      throw new DepositoError("storage-unreadable", `where blob ${blobId} lies must be read from the segments again`);
-    return last;
+    return value === undefined ? undefined : (this.#decode({ key, value }) ?? "damaged");
   }
 
   /** Whether rows were found damaged since `forgetDamaged`. */
@@ -265,7 +266,7 @@ export class SegmentIndex {
   }
 }
 
-/** The same as `index.last`, where a damaged row is an answer too. */
+/** The same as `index.last`, for work that must go on: a row that cannot be read counts as a damaged one. */
 export function lastOf(index: SegmentIndex, blobId: BlobId): LastRecord | "damaged" | undefined {
   try {
     return index.last(blobId);

@@ -93,6 +93,7 @@ export class SegmentRewriter {
   /** What could not be read is tried again, and what the index is in doubt of is read from the segments. */
   again(): void {
     if (this.#later.size > 0 || this.#isInDoubt) this.look(this.#later);
+    this.#later.clear();
   }
 
   /** Room is scarce: until so much is free, segments are moved of which little is not needed any more. */
@@ -125,7 +126,6 @@ export class SegmentRewriter {
   async #run(): Promise<void> {
     const { appender } = this.#options;
     this.#isAsked = false;
-    this.#later.clear();
     if (this.#isInDoubt && !(await this.#try(undefined, () => this.#settleDoubts()))) return;
     for (const segment of this.#options.index.halfMoved.all)
       if (!(await this.#try(segment, () => this.#rewrite(segment)))) return;
@@ -291,7 +291,7 @@ export class SegmentRewriter {
 
   /** Those whose header is damaged, and those of which the contents of the segment say nothing. */
   async #moveRest(segment: number, moved: Set<BlobId>): Promise<void> {
-    const { index } = this.#options;
+    const { index, usage } = this.#options;
     await index.flushed();
     const snapshot = index.snapshot();
     try {
@@ -304,6 +304,8 @@ export class SegmentRewriter {
     } finally {
       await snapshot.close();
     }
+    // The sum has a blob twice whose row was replaced while it could not be read.
+    if (!index.hasDamaged) usage.forget(segment);
   }
 
   /** Right bytes get a new header where theirs is damaged. False: neither is right, and the blob is missing from then on. */
@@ -321,17 +323,19 @@ export class SegmentRewriter {
       const recordBytes = blobRecordBytes(bytes.length);
       await appender.take({ blobs: 1, bytes: recordBytes, lay: (round) => round.renew(row, bytes) });
     }
+    this.#requireMoved(row);
     return isRight;
   }
 
-  /** Whether the blob still lies there. What the index cannot tell is left where it is. */
+  /** Whether the blob still lies there. @throws {DepositoError} `storage-unreadable` when the index cannot tell */
   #isNeeded(row: SegmentRow): boolean {
-    try {
-      const now = this.#options.index.get(row.blob.blobId);
-      return now?.segment === row.segment && now.offset === row.offset;
-    } catch {
-      return false;
-    }
+    const now = this.#options.index.get(row.blob.blobId);
+    return now?.segment === row.segment && now.offset === row.offset;
+  }
+
+  /** A round passes over a blob whose row it cannot read. @throws {DepositoError} `storage-unreadable` */
+  #requireMoved(row: SegmentRow): void {
+    if (this.#isNeeded(row)) throw new DepositoError("storage-unreadable", `blob ${row.blob.blobId} was not moved`);
   }
 
   /**
@@ -354,14 +358,15 @@ export class SegmentRewriter {
     return { record, header: isIt && record.length === fileBytes(blob.sizeBytes) ? header : undefined };
   }
 
-  #append(batch: readonly Carried[]): Promise<void> {
-    return this.#options.appender.take({
+  async #append(batch: readonly Carried[]): Promise<void> {
+    await this.#options.appender.take({
       blobs: batch.length,
       bytes: batch.reduce((sum, { row }) => sum + blobRecordBytes(row.blob.sizeBytes), 0),
       lay: (round) => {
         for (const { row, record, header } of batch) round.carry(row, record, header);
       },
     });
+    for (const { row } of batch) this.#requireMoved(row);
   }
 
   async #remove(segment: number): Promise<void> {

@@ -4,10 +4,8 @@ import type { SegmentRow } from "./segment-index.ts";
 /** What lies in the segments and is still needed; nothing is told until all rows of an opened index were counted. */
 export class SegmentUsage {
   #isCounted = false;
-  #files = 0;
-  #bytes = 0;
-  /** Blobs that are needed, and what their records take, by segment. */
-  readonly #live = new Map<number, { count: number; recordBytes: number }>();
+  /** Blobs that are needed, their plain bytes, and what their records take, by segment. */
+  readonly #live = new Map<number, { count: number; bytes: number; recordBytes: number }>();
 
   /** A blob got a place, another one, or none any more. */
   moved(from: SegmentRow | undefined, to: SegmentRow | undefined): void {
@@ -34,25 +32,26 @@ export class SegmentUsage {
     return this.#live.get(segment) ?? { count: 0, recordBytes: 0 };
   }
 
-  /** A segment that was removed. */
+  /** A segment of which nothing is needed, whatever its sum says. */
   forget(segment: number): void {
     this.#live.delete(segment);
   }
 
-  /** Blobs and their plain bytes. */
+  /** Blobs and their plain bytes. One that the count has missed may be removed: peers would refuse a sum below nothing. */
   total(): { readonly files: number; readonly bytes: number } {
-    return this.#isCounted ? { files: this.#files, bytes: this.#bytes } : { files: 0, bytes: 0 };
+    const total = { files: 0, bytes: 0 };
+    for (const { count, bytes } of this.#isCounted ? this.#live.values() : []) {
+      total.files += Math.max(0, count);
+      total.bytes += Math.max(0, bytes);
+    }
+    return total;
   }
 
   #add({ segment, blob }: SegmentRow, count: 1 | -1): void {
-    const recordBytes = count * blobRecordBytes(blob.sizeBytes);
-    this.#files += count;
-    this.#bytes += count * blob.sizeBytes;
-    const live = this.#live.get(segment);
-    if (live === undefined) this.#live.set(segment, { count, recordBytes });
-    else {
-      live.count += count;
-      live.recordBytes += recordBytes;
-    }
+    let live = this.#live.get(segment);
+    if (live === undefined) this.#live.set(segment, (live = { count: 0, bytes: 0, recordBytes: 0 }));
+    live.count += count;
+    live.bytes += count * blob.sizeBytes;
+    live.recordBytes += count * blobRecordBytes(blob.sizeBytes);
   }
 }
