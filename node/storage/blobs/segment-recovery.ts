@@ -23,7 +23,9 @@ export interface RecoveryOptions {
 export async function recoverSegments({ files, index, checkpoint, logger }: RecoveryOptions): Promise<number> {
   const numbers = files.numbers.filter((number) => number >= checkpoint);
   for (const number of numbers) {
-    const { isRead, skipped, error } = await replay(files, index, number);
+    const first = await replay(files, index, number);
+    // What looks damaged is read again, since no later start looks at this segment.
+    const { isRead, skipped, error } = first.isRead && first.skipped > 0 ? await replay(files, index, number) : first;
     // What the disk does not show now is looked for again later, and the segment stays as it is.
     await (isRead ? index.unread.delete(number) : index.unread.add(number));
     if (!isRead || skipped > 0)

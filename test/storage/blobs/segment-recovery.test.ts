@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { headerBytes } from "../../../node/storage/blobs/format.ts";
+import { firstRecordAt } from "../../../node/storage/blobs/segment-format.ts";
 import { syncPathTo } from "../../../node/storage/directories.ts";
 import { seeded } from "../../raft/support.ts";
 import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
@@ -46,6 +48,33 @@ test("Segments: where their folder was taken away, what is stored afterwards out
     assert.ok((await readBack((await opened()).harness.store, blob.facts.blobId)).equals(blob.bytes));
     machine.crash("kill");
   }
+});
+
+test("Segments: a record that is read wrong once at the start after a kill is not lost to the index", async () => {
+  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const opened = async (disk: SpyDisk) => {
+    await disk.makeDirectory("/data");
+    return (await blobHarness({ segments: tinySegments, disk, dataDir: "/data" })).store;
+  };
+  const blobs = Array.from({ length: 3 }, () => blobOf(10_000));
+  await (await opened(spyDisk(machine.boot()))).store(blobs);
+  machine.crash("kill");
+  const disk = spyDisk(machine.boot());
+  const { read } = disk;
+  disk.read = async (fd, into, position) => {
+    const got = await read(fd, into, position);
+    if (position === firstRecordAt) {
+      into[headerBytes]! ^= 1;
+      disk.read = read;
+    }
+    return got;
+  };
+
+  const store = await opened(disk);
+
+  assert.equal(disk.read, read);
+  for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+  machine.crash("kill");
 });
 
 onEachDisk((newPlace) => {
