@@ -1,3 +1,4 @@
+import { hasCode } from "../base/errors.ts";
 import { type Digest, DigestAccumulator, digestHex, emptyDigest } from "../catalog/digest.ts";
 import { everyRow, keyAfter, keyText, metaKey } from "../catalog/keys.ts";
 import type { Row } from "../catalog/tables.ts";
@@ -27,7 +28,7 @@ const pageRows = 256;
  */
 export class CatalogDraft {
   readonly #begin: () => Promise<CatalogInstaller>;
-  #present: Pick<CatalogReader, "range"> | undefined;
+  readonly #present: Pick<CatalogReader, "range"> | undefined;
   #installer: CatalogInstaller | undefined;
   #writtenTo: Uint8Array = everyRow.from;
 
@@ -58,7 +59,11 @@ export class CatalogDraft {
     const ranges: Held[] = [];
     let from: Uint8Array = keyAfter(after);
     for (let sizeBytes = 0; sizeBytes < windowBytes; ) {
-      const rows = await reader.range({ from, before, limit: pageRows });
+      const rows = await reader.range({ from, before, limit: pageRows }).catch((error: unknown) => {
+        // The present catalog only saves bytes: a bad sector in it must not keep its successor away.
+        if (isWritten || !hasCode(error, "storage-unreadable")) throw error;
+        return [];
+      });
       const last = rows.at(-1);
       if (last === undefined) break;
       for (const range of rangesOf(rows)) ranges.push({ ...range, isWritten });

@@ -114,6 +114,17 @@ test("Pulling a catalog: a node that has an older one is sent what has changed s
   assert.ok(sent.bytes < 300_000 + 20_000, `${sent.bytes} bytes were sent`);
 });
 
+test("Pulling a catalog: a node whose disk does not show its older one is sent all rows", async () => {
+  const wanted = catalogOf(all);
+  const { server } = serve(wanted);
+  const present: CatalogReader = {
+    get: () => undefined,
+    range: () => Promise.reject(new DepositoError("storage-unreadable", "a bad sector")),
+  };
+  const made = await pulled(new Map([[n2, (at) => server.chunk("n1" as NodeId, at)]]), present);
+  assert.deepEqual(await rowsOf(made), await rowsOf(wanted));
+});
+
 test("Pulling a catalog: whatever a node had before, and wherever a source died, it has the rows of the last one", async () => {
   const values = fc
     .array(fc.tuple(fc.nat(rowCount), fc.option(fc.nat(3), { nil: undefined })), { maxLength: 40 })
