@@ -90,7 +90,13 @@ export class ManyPuts {
 
   #putAlone(file: FileToPut): Promise<PutResult> {
     const { signal } = this.#options;
-    return orFailed(file.name, signal, () => this.#putOne({ ...this.#options, ...file }));
+    return orFailed(file.name, signal, () => this.#putOne(this.#withCommon(file)));
+  }
+
+  /** What the file leaves out, or undefined, is as it is said for all. */
+  #withCommon(file: FileToPut): FileToPut {
+    const { ifNoneMatch = this.#options.ifNoneMatch } = file;
+    return { ...this.#options, ...file, ...termsOf(this.#options), ...termsOf(file), ifNoneMatch };
   }
 
   async #putSmall(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
@@ -106,8 +112,8 @@ export class ManyPuts {
   /** What comes of the files whose bytes the cluster has. */
   async #known(files: readonly SmallFile[]): Promise<readonly (readonly [SmallFile, PutResult])[]> {
     const changes = files.map(({ name, file, bytes }) => {
-      const { ifMatch, ifNoneMatch } = { ...this.#options, ...file };
-      const deposit = { ...termsOf({ ...this.#options, ...file }), sha256: sha256Of(bytes), size: bytes.length };
+      const { ifMatch, ifNoneMatch, ...said } = this.#withCommon(file);
+      const deposit = { ...termsOf(said), sha256: sha256Of(bytes), size: bytes.length };
       return { name, ifMatch, ifNoneMatch, deposit };
     });
     const answers = await changeFiles(this.#connection, changes, this.#options.signal);

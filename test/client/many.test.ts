@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { DepositoClient, DepositoProblem, type FileToPut } from "../../client/index.ts";
+import type { PutManyOptions } from "../../client/many/put-many.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { HttpClient } from "../s3/support/http-client.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
@@ -175,4 +176,17 @@ test("Library: with nodes of an earlier release each file goes by itself", async
   const records = await all(own.list({ prefix: "old/" }));
   assert.ok((await all(own.getMany(records))).every((file) => "bytes" in file));
   assert.deepEqual(new Set(outcomes(await all(own.removeMany(records)))), new Set(["removed"]));
+});
+
+test("Library: what a file leaves undefined is as it is said for all, whatever way the file goes", async () => {
+  const unsaid = { description: undefined, ifNoneMatch: undefined };
+  const both = (text: string) => [
+    { name: "unsaid/small", source: text, ...unsaid },
+    { name: "unsaid/large", source: text.repeat(70_000), ...unsaid },
+  ];
+  const put = (text: string, options: PutManyOptions) => all(client().putMany(both(text), options));
+  for (const description of ["first", "second"])
+    for (const result of await put("1", { description }))
+      assert.equal("description" in result && result.description, description, result.name);
+  assert.deepEqual(outcomes(await put("2", { ifNoneMatch: "*" })), ["precondition-failed", "precondition-failed"]);
 });
