@@ -116,7 +116,7 @@ const furtherTerms = {
   sourceModifiedAt: z
     .string()
     .regex(/^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z)?$/, "must be a time in UTC, such as 2026-03-01T12:00:00.000Z")
-    .refine((text) => text === "" || !Number.isNaN(Date.parse(text)), "is a time that there is not")
+    .refine((text) => text === "" || isTime(text), "is a time that there is not")
     .overwrite(inMilliseconds)
     .meta({
       description: "When the client's own file was last changed; an empty one removes it",
@@ -127,6 +127,11 @@ const furtherTerms = {
     .regex(/^([0-7]{4})?$/, "must be four octal digits, such as 0644")
     .meta({ description: "The permissions of the client's own file; an empty one removes them", example: "0644" }),
 };
+
+/** `Date.parse` alone takes 30 February for a day of March. */
+export function isTime(text: string): boolean {
+  return z.regexes.date.test(text.slice(0, 10)) && !Number.isNaN(Date.parse(text));
+}
 
 function inMilliseconds(text: string): string {
   const time = new Date(text);

@@ -13,6 +13,7 @@ import type { FileRecordJson, RecordPage } from "../../client/wire.ts";
 import { levelOfCommand } from "../../node/catalog/command-layouts.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readFile } from "../../node/catalog/tables.ts";
+import { timeOf } from "../../node/door/s3/object-lock.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { backupOf, contentOf } from "../backup/support.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
@@ -82,6 +83,18 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
   "library-in-parts": async (name) => {
     const { size } = new Blob([name]);
     await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...said, size, inParts: true });
+  },
+  "library-many": async (name) => {
+    for await (const result of library().putMany([{ name: `said/${name}`, source: name, ...said }]))
+      assert.ok("outcome" in result);
+  },
+  copy: async (name) => {
+    await library().put("said/source", name, said);
+    await library().copy("said/source", `said/${name}`);
+  },
+  rename: async (name) => {
+    await library().put("said/moved", name, said);
+    await library().move("said/moved", `said/${name}`);
   },
   "s3-put": (name) => does(() => s3.ask("PUT", `/said/${name}`, { headers: fields, body: name })),
   "s3-copy": (name) => {
@@ -158,6 +171,20 @@ test("Said of a file: a text of several lines is refused with the cause", async 
   await assert.rejects(library().put("said/lines", "text", { description }), /description: must be one line of text/);
   const answer = await inParts("lines", { [termKeys.description]: description });
   assert.deepEqual([answer.status, /Description must be one line of text/.test(answer.text)], [400, true]);
+});
+
+test("Said of a file: an empty description removes it, whether the same bytes come whole or in parts", async () => {
+  for (const inParts of [false, true]) {
+    await library().put("said/emptied", "same", { description: "a cat" });
+    const { description } = await library().put("said/emptied", "same", { description: "", inParts });
+    assert.equal(description, undefined, `in parts: ${inParts}`);
+  }
+});
+
+test("Said of a file: a day that there is not is refused, and not taken for one of the next month", async () => {
+  const headers = { [termFields.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
+  assert.equal((await http.ask("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
+  assert.equal(timeOf("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
 });
 
 test("Said of a file: a backup has it", async () => {

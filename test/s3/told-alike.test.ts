@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { noPreconditions } from "../support/depot-cluster.ts";
+import { elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { openDoor } from "./support/open-door.ts";
 
@@ -195,4 +196,10 @@ test("Door: the tag that a browser was shown is a condition wherever a file is c
   const many = await ask("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
   assert.match(many.text, /"removed"/);
   assert.equal((await s3.ask("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status, 204);
+});
+
+test("S3: an unfinished upload is listed with the class that it began with", async () => {
+  const begun = await s3.ask("POST", "/photos/classed?uploads", { headers: { "x-amz-storage-class": "REPLICAS_1" } });
+  for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(begun)}`])
+    assert.deepEqual(elements((await s3.ask("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
 });

@@ -1,3 +1,4 @@
+import type { FileTerms } from "../../catalog/file-terms.ts";
 import { s3Tag } from "../../catalog/preconditions.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 
@@ -7,8 +8,8 @@ export function tagOf(record: Pick<FileRecord, "attributes" | "blob">): string {
 }
 
 /** The class that says how many replicas an object has. */
-export function storageClassOf({ replicas }: Pick<FileRecord, "replicas">, defaultReplicas: number): string {
-  return replicas === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
+export function storageClassOf({ replicas }: Pick<FileTerms, "replicas">, defaultReplicas: number): string {
+  return replicas === undefined || replicas === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
 }
 
 /** Who is named as owner wherever S3 wants one. */

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
+import { isTime } from "../../../client/wire.ts";
 import type { FileAttributes, Retention } from "../../catalog/attributes.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { Rules } from "../../catalog/rules.ts";
@@ -20,10 +21,9 @@ export function modeOf(text: string | undefined): Retention["mode"] | undefined 
 }
 
 /** ISO 8601, with a zone. */
-export function timeOf(text: string | undefined): WallMs | undefined {
-  const isTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)$/.test(text ?? "");
-  const atMs = isTime ? Date.parse(text ?? "") : Number.NaN;
-  return Number.isNaN(atMs) ? undefined : atMs;
+export function timeOf(text = ""): WallMs | undefined {
+  const hasZone = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)$/.test(text);
+  return hasZone && isTime(text) ? Date.parse(text) : undefined;
 }
 
 /** What the header fields of a new object say of its lock. @throws {S3Error} `InvalidArgument` */

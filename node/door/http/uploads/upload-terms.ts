@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { termKeys } from "../../../../client/file-terms.ts";
+import { type TermName, termKeys } from "../../../../client/file-terms.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
 import { isDerivedType } from "../../../base/media-type.ts";
@@ -23,12 +23,16 @@ export function uploadTerms(metadata: UploadMetadata): Omit<UploadFacts, "client
   const guessed = said("filetype", "type");
   // A type that a browser derived from the name alone is worse than one found by the bytes.
   const type = guessed === undefined || isDerivedType(name, guessed) ? undefined : guessed;
+  const textOf = (term: TermName) => {
+    if (term === "replicas") return said(termKeys[term]);
+    if (term === "contentType") return said(termKeys[term]) ?? type;
+    // An empty one removes what the file has, as in a header field.
+    const text = metadata[termKeys[term]];
+    return text === null ? "" : text;
+  };
   return {
     name,
-    ...termsInTexts(
-      (term) => said(termKeys[term]) ?? (term === "contentType" ? type : undefined),
-      (term) => `Upload-Metadata: ${termKeys[term]}`,
-    ),
+    ...termsInTexts(textOf, (term) => `Upload-Metadata: ${termKeys[term]}`),
     sha256: sha256Of(said("sha256")),
     key: parseIdempotencyKey(said("idempotencyKey")),
     preconditions: parsePreconditions({ "if-match": said("ifMatch"), "if-none-match": said("ifNoneMatch") }),

@@ -6,7 +6,7 @@ import { checksumElement, checksumField, checksumOfBytes, startChecksum } from "
 import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { digestsBeside, ObjectBody } from "../object-body.ts";
-import { ownerOf, tagOf } from "../object-facts.ts";
+import { ownerOf, storageClassOf, tagOf } from "../object-facts.ts";
 import { openSource } from "../operations/copy-object.ts";
 import { lastModified } from "../operations/list-objects.ts";
 import { numberIn } from "../page-query.ts";
@@ -118,7 +118,7 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const { query, bucket, key, grant } = exchange;
   const id = query.get("uploadId") ?? "";
   const uploads = clientUploads(options, exchange);
-  const { checksum } = await requireUpload(uploads, exchange, id);
+  const { checksum, replicas } = await requireUpload(uploads, exchange, id);
   const marker = numberIn(query, "part-number-marker", 0);
   const maxOfPage = Math.min(numberIn(query, "max-parts", partsOfPage), partsOfPage);
   const after = (await listParts(uploads, id)).filter((part) => numberOfPart(part) > marker);
@@ -130,7 +130,7 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
     UploadId: id,
     Initiator: ownerOf(grant),
     Owner: ownerOf(grant),
-    StorageClass: "STANDARD",
+    StorageClass: storageClassOf({ replicas }, options.defaultReplicas),
     PartNumberMarker: marker,
     NextPartNumberMarker: last === undefined ? marker : numberOfPart(last),
     MaxParts: maxOfPage,

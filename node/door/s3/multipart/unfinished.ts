@@ -27,7 +27,7 @@ export interface Upload extends FileTerms {
   readonly checksum: { readonly algorithm: ChecksumAlgorithm; readonly of: "bytes" | "parts" } | undefined;
 }
 
-export interface ListedUpload extends Pick<Upload, "key" | "startedAt"> {
+export interface ListedUpload extends Pick<Upload, "key" | "startedAt" | "replicas"> {
   readonly uploadId: string;
 }
 
@@ -113,8 +113,8 @@ export async function readUploads(uploads: ClientUploads, bucket: string): Promi
     try {
       const upload = await readUpload(uploads, id);
       const whole = nameIn(upload);
-      const { startedAt } = upload;
-      if (whole.startsWith(prefix)) found.push({ key: whole.slice(prefix.length), startedAt, uploadId: id });
+      const { startedAt, replicas } = upload;
+      if (whole.startsWith(prefix)) found.push({ key: whole.slice(prefix.length), startedAt, replicas, uploadId: id });
     } catch (error) {
       if (!(error instanceof S3Error)) throw error; // ended meanwhile
     }

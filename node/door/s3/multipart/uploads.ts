@@ -6,7 +6,7 @@ import { parseAlgorithm } from "../checksums.ts";
 import { writeConditions } from "../conditions.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { ownerOf } from "../object-facts.ts";
+import { ownerOf, storageClassOf } from "../object-facts.ts";
 import { encodingIn, type NameEncoding, numberIn } from "../page-query.ts";
 import type { XmlFields } from "../xml.ts";
 import {
@@ -116,7 +116,7 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
     EncodingType: encodingType,
     MaxUploads: maxUploads,
     IsTruncated: last !== undefined,
-    Upload: page.flatMap(({ upload }) => upload ?? []).map((upload) => describe(exchange, upload, encode)),
+    Upload: page.flatMap(({ upload }) => upload ?? []).map((upload) => describe(options, exchange, upload, encode)),
     CommonPrefixes: page.filter(({ upload }) => upload === undefined).map(({ text }) => ({ Prefix: encode(text) })),
   });
 }
@@ -150,8 +150,9 @@ function startOf(lines: readonly Line[], key: string, id: string): number {
 }
 
 function describe(
+  { defaultReplicas }: S3Options,
   { grant }: S3Exchange,
-  { key, uploadId, startedAt }: ListedUpload,
+  { key, uploadId, startedAt, replicas }: ListedUpload,
   encode: NameEncoding["encode"],
 ): XmlFields {
   return {
@@ -159,7 +160,7 @@ function describe(
     UploadId: uploadId,
     Initiator: ownerOf(grant),
     Owner: ownerOf(grant),
-    StorageClass: "STANDARD",
+    StorageClass: storageClassOf({ replicas }, defaultReplicas),
     Initiated: new Date(startedAt).toISOString(),
   };
 }
