@@ -9,9 +9,8 @@ import { type StatedDigest, withDigests } from "./headers/repr-digest.ts";
 export interface UploadBodyOptions {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  readonly maxBytes: number;
-  /** The error for a longer body. */
-  readonly tooLarge: () => DepositoError;
+  /** The most bytes, and the error for more; left out where the reader has a limit of its own. */
+  readonly limit?: { readonly maxBytes: number; readonly tooLarge: () => DepositoError };
   /** The longest pause of the client while bytes are awaited. */
   readonly idleMs: number;
   readonly clock: Clock;
@@ -105,12 +104,9 @@ export class UploadBody implements AsyncIterable<Uint8Array> {
    * all of it.
    */
   *#arrived(): Generator<Uint8Array, void, undefined> {
-    const { request, maxBytes, tooLarge } = this.#options;
-    for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read()) {
-      this.#receivedBytes += bytes.byteLength;
-      if (this.#receivedBytes > maxBytes) throw tooLarge();
-      yield passing(bytes);
-    }
+    const { request } = this.#options;
+    for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read())
+      yield this.#counted(bytes);
     if (!request.complete) request.resume(); // its end is still to be read
   }
 
@@ -130,20 +126,23 @@ export class UploadBody implements AsyncIterable<Uint8Array> {
   }
 
   async #next(): Promise<Uint8Array | undefined> {
-    const { request, pace, maxBytes, tooLarge } = this.#options;
+    const { request, pace } = this.#options;
     for (;;) {
       if (request.readableLength > 0) await pace?.next();
       // Read even after a failure, because an upload in parts keeps all bytes that have arrived.
       const chunk = request.read() as Uint8Array | null;
-      if (chunk !== null) {
-        this.#receivedBytes += chunk.byteLength;
-        if (this.#receivedBytes > maxBytes) throw tooLarge();
-        return passing(chunk);
-      }
+      if (chunk !== null) return this.#counted(chunk);
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#ended) return undefined;
       await this.#wait();
     }
+  }
+
+  #counted(chunk: Uint8Array): Uint8Array {
+    const { limit } = this.#options;
+    this.#receivedBytes += chunk.byteLength;
+    if (limit !== undefined && this.#receivedBytes > limit.maxBytes) throw limit.tooLarge();
+    return passing(chunk);
   }
 
   #wait(): Promise<void> {

@@ -10,6 +10,7 @@ import { DepositoError } from "../../node/base/errors.ts";
 import { HttpClient } from "../s3/support/http-client.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { temporaryFolder } from "../support/serve.ts";
+import { startApi } from "./support/running-api.ts";
 
 const cluster = await DepotCluster.start({ nodes: 3 });
 const api = await HttpClient.open(cluster, 0);
@@ -288,6 +289,17 @@ describe("POST /v1/archive", () => {
       ["b.txt", "created"],
     ]);
     assert.equal(await bytesOf("a.txt"), "newer");
+  });
+
+  test("holds each file against the limit of a file, and not all together", async () => {
+    const { http, client } = await startApi({ maxFileBytes: 1000 });
+    const { status, text } = await http
+      .post("/v1/archive")
+      .set({ Authorization: client.basic, "Content-Type": "application/x-tar" })
+      .buffer()
+      .send(archiveOf({ a: "a".repeat(1000), b: "b".repeat(1001), c: "c" }));
+    const said = text.match(/(?<="outcome":")\w+|file-too-large/g);
+    assert.deepEqual([status, said], [200, ["created", "refused", "file-too-large", "created"]]);
   });
 
   test("refuses what is no tar archive with the next step", async () => {

@@ -44,7 +44,7 @@ describe("an upload's body", async () => {
     const [request, response] = (await arrived) as [IncomingMessage, ServerResponse];
     const clock = new ManualClock();
     const tooLarge = () => new DepositoError("file-too-large", "too large");
-    const body = new UploadBody({ request, response, maxBytes, tooLarge, idleMs: 100, clock });
+    const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs: 100, clock });
     return { connection, request, clock, body };
   }
 

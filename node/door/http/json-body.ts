@@ -73,7 +73,7 @@ async function readAll({ request, response, clock }: Exchange, idleMs: number, m
   const chunks: Uint8Array[] = [];
   const { access } = response.locals;
   const digests = statedDigests(request.headers);
-  const body = new UploadBody({ request, response, maxBytes, tooLarge, idleMs, clock, access, digests });
+  const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs, clock, access, digests });
   for await (const chunk of body) {
     chunks.push(chunk);
   }

@@ -50,9 +50,11 @@ async function* textOf({ config, clock }: S3Options, exchange: S3Exchange): Asyn
     response,
     clock,
     idleMs: config.limits.uploadIdleMs,
-    maxBytes: maxDocumentBytes,
     digests: digestsBeside(request.headers),
-    tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toDepot(),
+    limit: {
+      maxBytes: maxDocumentBytes,
+      tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toDepot(),
+    },
   });
   // What completes an upload says the checksum of its object, and not of the document.
   const isOfObject = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");

@@ -111,5 +111,5 @@ const describeIn: Description = {
       content: { [linesMediaType]: { schema: z.union([depositedLine, archiveEnd]) } },
     },
   },
-  problems: ["invalid-header", "invalid-body", "upload-timeout", "file-too-large", "unsupported-media-type"],
+  problems: ["invalid-header", "invalid-body", "upload-timeout", "unsupported-media-type"],
 };

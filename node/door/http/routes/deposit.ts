@@ -4,11 +4,12 @@ import { DepositoError } from "../../../base/errors.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { givenType } from "../../../base/media-type.ts";
 import { fileTag } from "../../../catalog/preconditions.ts";
+import { tooLarge } from "../../../depot/body-reader.ts";
 import type { AheadGrant } from "../../../depot/types.ts";
 import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf, filePath } from "../../exchange.ts";
-import { fileBody, fileTooLarge } from "../../file-body.ts";
+import { fileBody } from "../../file-body.ts";
 import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { parseReprDigest, statedDigests } from "../../headers/repr-digest.ts";
@@ -86,7 +87,7 @@ function declaredLength({ request }: Exchange, maxFileBytes: number): number | u
   // Without a body the file is empty.
   if (request.headers["transfer-encoding"] !== undefined) return undefined;
   const declared = Number(request.headers["content-length"] ?? 0);
-  if (declared > maxFileBytes) throw fileTooLarge(maxFileBytes);
+  if (declared > maxFileBytes) throw tooLarge(maxFileBytes);
   return declared;
 }
 

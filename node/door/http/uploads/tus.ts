@@ -2,11 +2,11 @@ import type { IncomingHttpHeaders } from "node:http";
 import { ERRORS, type Locker, Metadata, Server } from "@tus/server";
 import { DepositoError, type ErrorCode, hasCode } from "../../../base/errors.ts";
 import { fileTag } from "../../../catalog/preconditions.ts";
+import { tooLarge } from "../../../depot/body-reader.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import { checksumAlgorithms, type PartChecksum, type UploadState } from "../../../storage/uploads/upload-holder.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, filePath } from "../../exchange.ts";
-import { fileTooLarge } from "../../file-body.ts";
 import { sendEmpty } from "../../reply.ts";
 import type { UploadBody } from "../../upload-body.ts";
 import { ClientUploads, tusExtensions } from "./client-uploads.ts";
@@ -175,7 +175,7 @@ function translate(error: unknown, state: UploadState | undefined, maxFileBytes:
   // The package reports the same for a part with a declared length.
   if (hasCode(error, "size-mismatch")) return new DepositoError("file-too-large", error.message);
   if (typeof error !== "object" || error === null || !("body" in error)) return error;
-  if (error.body === ERRORS.ERR_MAX_SIZE_EXCEEDED.body) return fileTooLarge(maxFileBytes);
+  if (error.body === ERRORS.ERR_MAX_SIZE_EXCEEDED.body) return tooLarge(maxFileBytes);
   const [entry, code] = codes.find(([{ body }]) => body === error.body) ?? [];
   if (entry === undefined || code === undefined) return error;
   return new DepositoError(
