@@ -49,6 +49,7 @@ async function* textOf({ config, clock }: S3Options, exchange: S3Exchange): Asyn
     request,
     response,
     clock,
+    access: response.locals.access,
     idleMs: config.limits.uploadIdleMs,
     digests: digestsBeside(request.headers),
     limit: {

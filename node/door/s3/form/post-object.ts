@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Grant } from "../../../depot/grant.ts";
-import type { Exchange } from "../../exchange.ts";
+import type { Exchange, Reply } from "../../exchange.ts";
 import { fileBody } from "../../file-body.ts";
 import { isTermField } from "../../file-terms.ts";
 import { send } from "../../reply.ts";
@@ -63,7 +63,7 @@ export async function postObject(
   const terms = objectTerms(headers, options.settings);
   const tagging = fields.get("tagging");
   const tagged = tagging === undefined ? {} : { tags: tagsIn(parseXml(tagging, "Tagging")) };
-  const file = withinPolicy(form, policy);
+  const file = whileValid(withinPolicy(form, policy), response);
   // The form around it says how long it is.
   const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };
   const body = new ObjectBody({ headers: framing, payload: unsignedPayload, signing: undefined, bytes: file });
@@ -107,6 +107,17 @@ async function signerOf(options: S3Options, fields: ReadonlyMap<string, string>,
   if (!matches(signature, right))
     throw new S3Error("SignatureDoesNotMatch", "the signature is not the one that this secret and this policy make");
   return known.grant;
+}
+
+/** A form is read before it is known who signed it, so its body does not look at the credentials as others do. */
+async function* whileValid(file: AsyncIterable<Uint8Array>, { locals: { access } }: Reply): AsyncGenerator<Uint8Array> {
+  const endWatch = access?.watch();
+  try {
+    yield* file;
+    await access?.confirm();
+  } finally {
+    endWatch?.();
+  }
 }
 
 async function* withinPolicy({ file }: Form, { minBytes, maxBytes }: Policy): AsyncGenerator<Uint8Array> {
