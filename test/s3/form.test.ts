@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { signPolicy } from "../../node/door/s3/signature.ts";
+import { uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 import { type Answer } from "./support/s3-client.ts";
 
@@ -104,4 +105,18 @@ test("S3 form: one that ends early while its file is not read is refused all the
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
   const body = `--${boundary}\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\na c`;
   assert.equal((await door.ask("POST", "/photos", { headers, body })).status, 403);
+});
+
+test("S3: a form and an upload in parts count among the deposits, and their bytes among those that came", async () => {
+  const deposits = () => door.tally.report().deposits.reduce((sum, count) => sum + count);
+  const bytes = async () => Number(/file_bytes_total\{direction="in"\} (\d+)/.exec(await door.metrics.metrics())?.[1]);
+  await door.ask("PUT", "/photos/counted", { body: "a cat" });
+  const [depositsBefore, bytesBefore] = [deposits(), await bytes()];
+  await post({ key: "counted" });
+  assert.deepEqual([deposits(), (await bytes()) > bytesBefore], [depositsBefore + 1, true]);
+  const url = `/photos/counted?uploadId=${uploadIdOf(await door.ask("POST", "/photos/counted?uploads"))}`;
+  const { headers } = await door.ask("PUT", `${url}&partNumber=1`, { body: "a part" });
+  const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
+  await door.ask("POST", url, { body: `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>` });
+  assert.equal(deposits(), depositsBefore + 2);
 });

@@ -33,6 +33,8 @@ export class S3Client {
   readonly #cluster: DepotCluster;
   readonly #server: Server;
   readonly fatal: unknown[] = [];
+  readonly tally: DoorTally;
+  readonly metrics = createMetrics();
   port = 0;
 
   private constructor(
@@ -48,18 +50,19 @@ export class S3Client {
     };
     const { clock } = cluster;
     this.#cluster = cluster;
+    this.tally = new DoorTally(clock);
     this.#server = createS3Door({
       depot,
       clock,
       chance: systemChance,
       self: id,
       replication,
-      tally: new DoorTally(clock),
+      tally: this.tally,
       traffic: { after: unused },
       backup: unused,
       config: { adminToken: "", registration: "open", limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 } },
       metrics: createMetrics(),
-      requests: new HttpMetrics(createMetrics()),
+      requests: new HttpMetrics(this.metrics),
       logger: silentLogger,
       onFatal: (error) => this.fatal.push(error),
       limits: { ...defaultApiLimits, ...limits },

@@ -35,12 +35,14 @@ export async function postObject(
   enter: (grant: Grant) => void,
 ): Promise<void> {
   const { request, response } = exchange;
+  const beganMs = options.clock.monotonicMs();
   const sent = fileBody(options, exchange);
   const form = await readForm(request, sent);
   const encoded = form.fields.get("policy");
   if (encoded === undefined) throw new S3Error("AccessDenied", "Access Denied: the form has no signed policy");
   const grant = await signerOf(options, form.fields, encoded);
   enter(grant);
+  response.once("close", () => options.requests.fileBytes("in", sent.receivedBytes));
   const named = (value: string) => value.replaceAll("${filename}", () => form.fileName);
   const fields = new Map([...form.fields].map(([name, value]) => [name, named(value)]));
   fields.set("bucket", bucket);
@@ -80,6 +82,7 @@ export async function postObject(
     ...askedBy({ grant, response }),
     wantBody: () => undefined,
   });
+  options.tally.deposited(options.clock.monotonicMs() - beganMs - sent.awaitedMs);
   const version = versionIdFields(options, { grant }, record);
   answer(exchange, { bucket, key, tag: tagOf(record), version }, fields);
 }

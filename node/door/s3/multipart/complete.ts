@@ -147,6 +147,7 @@ async function makeObject(
   if (full === undefined) expectWhole();
   const { ifMatch, ifNoneMatch } = await writeConditions(options, exchange);
   const { preconditions: begun } = upload;
+  const beganMs = options.clock.monotonicMs();
   const { record } = await options.depot.deposit({
     name: fileNameOf(exchange),
     body: joined(completion, full, expectWhole),
@@ -166,6 +167,7 @@ async function makeObject(
     whenLeft: undefined,
     wantBody: () => undefined,
   });
+  options.tally.deposited(options.clock.monotonicMs() - beganMs);
   return record;
 }
 
