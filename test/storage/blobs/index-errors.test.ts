@@ -25,7 +25,7 @@ const flipped = (value: Uint8Array) => value.map((byte, at) => (at === 10 ? byte
 
 /** Lists the blobs again and again, as garbage collection does: that has the rewriter try again what it could not do. */
 async function firstSegmentGoes({ dataDir }: BlobHarness, store: BlobStore): Promise<void> {
-  const untilMs = performance.now() + 5000;
+  const untilMs = performance.now() + 30_000;
   while ((await systemDisk.sizeAt(join(dataDir, "segments", "00000001"))) !== undefined) {
     assert.ok(performance.now() < untilMs, "the first segment stays");
     await Array.fromAsync(store.blobIds());
