@@ -96,7 +96,7 @@ async function formerByBytes(
   if (commands?.awaitsBytes !== true || commands.isFirstAttempt) return undefined;
   request.wantBody();
   commands.bring((await body.skip()).sha256);
-  return await formerDeposit(options, request);
+  return (await formerDeposit(options, request))?.record;
 }
 
 async function depositBody(

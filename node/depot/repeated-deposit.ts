@@ -45,10 +45,10 @@ export async function repeatedDeposit(
 export async function formerDeposit(
   options: HolderOptions,
   { commands }: Parameters<Depot["formerDeposit"]>[0],
-): Promise<FileRecord | undefined> {
+): Promise<DepositAnswer | undefined> {
   const former = commands?.former(options.replication.catalog);
   if (former?.type !== "deposited" || (await isNeededAgain(options, former.record))) return undefined;
-  return withHoldersNow(options, former.record);
+  return { outcome: former.how, record: withHoldersNow(options, former.record) };
 }
 
 /** @throws {DepositoError} `digest-mismatch`: a repeated deposit brought other bytes than those of its record. */

@@ -329,7 +329,7 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   readonly publications: PublicationVerbs;
   deposit(request: DepositRequest): Promise<DepositAnswer>;
   /** The result of a repeated deposit, whatever its bytes; undefined if it was not carried out. */
-  formerDeposit(request: Pick<DepositRequest, "grant" | "name" | "commands">): Promise<FileRecord | undefined>;
+  formerDeposit(request: Pick<DepositRequest, "grant" | "name" | "commands">): Promise<DepositAnswer | undefined>;
   /** Uploads in parts, on any node. */
   readonly uploads: ClientUploads;
   readonly rules: RuleVerbs;

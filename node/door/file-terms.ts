@@ -99,7 +99,7 @@ function bytesOf(text: string): string {
 }
 
 /** Each byte of a header field comes as a character. */
-function unicodeOf(field: string): string {
+export function unicodeOf(field: string): string {
   const bytes = Buffer.from(field, "latin1");
   return isUtf8(bytes) ? bytes.toString() : field;
 }

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
-import { isChange } from "../../node/door/http/route.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { startApi } from "./support/running-api.ts";
 
@@ -15,7 +14,7 @@ describe("pages of other sites", async () => {
   const own = `127.0.0.1:${api.port}`;
 
   test("may change nothing, at any route that changes something", async () => {
-    const changing = api.routes.filter(({ method }) => isChange(method));
+    const changing = api.routes.filter(({ method }) => !/^(get|head|options)$/.test(method));
     assert.ok(changing.length > 10);
     for (const { method, path } of changing) {
       const at = path.replace(/\{\w+\}/, "x");

@@ -99,3 +99,7 @@ test("Conditions: a change that cannot decide one refuses it, and does not go on
       );
   assert.equal((await file("get", "kept")).status, 200);
 });
+
+test("Conditions: a program that sends one with every request still registers", async () => {
+  assert.equal((await http.post("/v1/clients").set("If-None-Match", "*").send({})).status, 201);
+});

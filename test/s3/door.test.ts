@@ -158,6 +158,8 @@ test("S3: what is said of an object comes back as it was, in any script and orde
   const got = await ask("HEAD", "/photos/described");
   assert.deepEqual([got.headers["x-amz-meta-title"], got.headers["content-encoding"]], [title, "deflate, gzip"]);
   assert.deepEqual(elements((await ask("GET", "/photos/described?tagging")).text, "Key"), ["a", "b"]);
+  await ask("PUT", "/photos/described", { body: "1", headers: { "x-amz-tagging": `raw=${title}` } });
+  assert.deepEqual(elements((await ask("GET", "/photos/described?tagging")).text, "Value"), ["Férias 猫"]);
   const chunked = { "content-encoding": "gzip, aws-chunked" };
   await ask("PUT", "/photos/described", { body: "1", headers: chunked });
   assert.equal((await ask("HEAD", "/photos/described")).headers["content-encoding"], "gzip");
@@ -804,6 +806,8 @@ test("S3: requests that are sent one behind the other are carried out so", async
 test("S3: a part that is copied from an object counts in the checksum of the whole", async () => {
   await ask("PUT", "/photos/source", { body: "the source" });
   const headers = { "x-amz-checksum-algorithm": "CRC32", "x-amz-checksum-type": "FULL_OBJECT" };
+  const misspelt = { headers: { ...headers, "x-amz-checksum-type": "FULL" } };
+  assert.match((await ask("POST", "/photos/misspelt?uploads", misspelt)).text, /must be FULL_OBJECT or COMPOSITE/);
   const id = uploadIdOf(await ask("POST", "/photos/joined?uploads", { headers }));
   const url = `/photos/joined?uploadId=${id}`;
   const copied = await ask("PUT", `${url}&partNumber=1`, {

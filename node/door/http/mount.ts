@@ -10,7 +10,7 @@ import { sendEmpty } from "../reply.ts";
 import { requestTarget } from "../target.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { ProblemHandler } from "./problem-handler.ts";
-import { isChange, type Route } from "./route.ts";
+import { type Route, refusesConditions } from "./route.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
@@ -53,7 +53,7 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (isBrief) await leavingsAreHeard(clock);
   if (response.destroyed) return;
   if (route.path.startsWith("/v1/") && route.describe.request?.query === undefined) readQuery(exchange, noQuery);
-  if (isChange(route.method) && route.readsConditions !== true) refuseConditions(request);
+  if (refusesConditions(route)) refuseConditions(request);
   if (route.auth === "none") return route.handle(exchange);
   const proveAgain = () => authenticator.identify(request, response, "client");
   if ("handleAhead" in route) {

@@ -6,7 +6,7 @@ import { bodyProblems } from "./json-body.ts";
 import { operationNames } from "./operation-names.ts";
 import { problemMediaType } from "./problem-document.ts";
 import { type ProblemCode, problems } from "./problems.ts";
-import { type AuthRule, isChange, type Route } from "./route.ts";
+import { type AuthRule, type Route, refusesConditions } from "./route.ts";
 
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
@@ -87,11 +87,12 @@ export function openApiDocument(routes: readonly Route[]): Document {
   });
 }
 
-function impliedBy({ method, path, describe }: Route): readonly ProblemCode[] {
+function impliedBy(route: Route): readonly ProblemCode[] {
+  const { path, describe } = route;
   const hasJson = describe.request?.body?.content["application/json"] !== undefined;
   return [
     ...(path.startsWith("/v1/") ? (["invalid-query"] as const) : []),
-    ...(isChange(method) ? (["invalid-header"] as const) : []),
+    ...(refusesConditions(route) ? (["invalid-header"] as const) : []),
     ...(hasJson ? bodyProblems : []),
   ];
 }

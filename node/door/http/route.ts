@@ -22,7 +22,7 @@ interface Declaration {
   /** As in the OpenAPI document: `{parameter}` stands for a part of the path; `{name}` at the end takes all the rest, raw. */
   readonly path: string;
   readonly describe: Description;
-  /** It decides the conditions of its request, or refuses them itself; other changes refuse them all. */
+  /** It decides the conditions of its request, or refuses them itself; see `refusesConditions`. */
   readonly readsConditions?: true;
 }
 
@@ -45,7 +45,8 @@ export type Route = Declaration &
     | { readonly auth: "none" | "operator"; readonly handle: (exchange: Exchange) => Promise<void> | void }
   );
 
-/** Whether a route of this method may change something. */
-export function isChange(method: Route["method"]): boolean {
-  return method !== "get" && method !== "head" && method !== "options";
+/** Changes refuse the conditions that they do not read, except those of clients and nodes, which released versions take with any. */
+export function refusesConditions({ method, path, readsConditions }: Route): boolean {
+  const isChange = method !== "get" && method !== "head" && method !== "options";
+  return isChange && readsConditions !== true && !path.startsWith("/v1/clients") && !path.startsWith("/v1/cluster");
 }

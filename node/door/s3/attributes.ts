@@ -5,7 +5,7 @@ import type { Checksum, FileAttributes } from "../../catalog/attributes.ts";
 import type { FileTerms } from "../../catalog/file-terms.ts";
 import { maxAttributeLength, maxContentTypeLength } from "../../catalog/limits.ts";
 import { keptFields } from "../file-facts.ts";
-import { termsInFields } from "../file-terms.ts";
+import { termsInFields, unicodeOf } from "../file-terms.ts";
 import { checksumField } from "./checksums.ts";
 import { S3Error } from "./errors.ts";
 import { lockIn } from "./object-lock.ts";
@@ -65,7 +65,7 @@ function attributesIn(headers: IncomingHttpHeaders): FileAttributes {
     ...(metadata === undefined ? {} : { metadata }),
     ...(headers["x-amz-acl"] === "public-read" ? { isPublic: true } : {}),
     ...lockIn(headers),
-    ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(tags)]) } : {}),
+    ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(unicodeOf(tags))]) } : {}),
   };
 }
 

@@ -7,7 +7,7 @@ import type { Asked, DepositAnswer, Depot } from "../../../depot/types.ts";
 import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
-import { termsIn } from "../../file-terms.ts";
+import { isTermField, termsIn } from "../../file-terms.ts";
 import { matchesTag, parsePreconditions } from "../../headers/entity-tags.ts";
 import { jsonHeaders, sendJson } from "../../reply.ts";
 import { answerInTime } from "../../slow-answer.ts";
@@ -52,6 +52,9 @@ export function copyRoute(options: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const name = fileNameOf(exchange, "/v1/copies/");
+      const misplaced = Object.keys(exchange.request.headers).find(isTermField);
+      if (misplaced !== undefined)
+        throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: say it in the body`);
       const request = await readJson(exchange, copyRequest, config.limits);
       const said = JSON.stringify(request);
       const asked = askedBy(exchange, grant, { name, verb: "deposit", said });
@@ -75,8 +78,7 @@ async function copy(
   const preconditions = parsePreconditions(request.headers);
   // Its source may have changed since, or be gone.
   const former = await depot.formerDeposit(asked);
-  if (former !== undefined)
-    return { outcome: former.createdAt === former.updatedAt ? "created" : "replaced", record: former };
+  if (former !== undefined) return former;
   const source = await depot.retrieve(asked.grant, parseFileName(from));
   const { blob, contentType, replicas } = source.record;
   const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });

@@ -61,7 +61,7 @@ async function complete(options: S3Options, exchange: S3Exchange, document: XmlE
   const { grant } = exchange;
   const request = { grant, name, verb: "deposit", retriesRefusals: true } as const;
   const commands = new RequestCommands({ ...request, key: `upload ${id}`, meansSameBytes: true });
-  const former = await options.depot.formerDeposit({ ...request, commands });
+  const former = (await options.depot.formerDeposit({ ...request, commands }))?.record;
   if (former !== undefined) {
     // Of other parts no object was made.
     if (tagOf(former) !== tagOfParts(named.map(tagIn))) throw noSuchUpload(id);

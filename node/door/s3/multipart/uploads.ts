@@ -69,6 +69,8 @@ function checksumIn(headers: S3Exchange["request"]["headers"]): Upload["checksum
     if (type !== undefined) throw new S3Error("InvalidRequest", "x-amz-checksum-type needs x-amz-checksum-algorithm");
     return undefined;
   }
+  if (type !== undefined && type !== "FULL_OBJECT" && type !== "COMPOSITE")
+    throw new S3Error("InvalidRequest", "x-amz-checksum-type must be FULL_OBJECT or COMPOSITE");
   const algorithm = parseAlgorithm(String(field));
   const isCrc64 = algorithm === "crc64nvme";
   const of = type === undefined ? (isCrc64 ? "bytes" : "parts") : type === "FULL_OBJECT" ? "bytes" : "parts";

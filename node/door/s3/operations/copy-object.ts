@@ -31,7 +31,7 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const name = fileNameOf(exchange);
   const asked = askedOnce(exchange, { name, verb: "deposit" });
   // Its source may have changed since, or be gone.
-  const former = await options.depot.formerDeposit({ name, ...asked });
+  const former = (await options.depot.formerDeposit({ name, ...asked }))?.record;
   if (former !== undefined) {
     tellVersion(options, exchange, former);
     return resultOf(former);
