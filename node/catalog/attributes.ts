@@ -75,7 +75,7 @@ const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
 const checksumScopes = ["bytes", "parts"] as const;
 
 export const fileAttributes = new OptionalFields<FileAttributes>({
-  s3Tag: text(1),
+  s3Tag: text(1, 2),
   checksum: {
     number: 2,
     level: ({ algorithm }) => (laterAlgorithms.includes(algorithm) ? 3 : 2),
@@ -83,17 +83,17 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
     read: checksumOf,
   },
   partSizes: { number: 3, level: 2, write: runsOf, read: partSizesOf },
-  cacheControl: text(4),
-  contentDisposition: text(5),
-  contentEncoding: text(6),
-  contentLanguage: text(7),
-  expires: text(8),
-  metadata: table(9),
-  tags: table(10),
+  cacheControl: text(4, 2),
+  contentDisposition: text(5, 2),
+  contentEncoding: text(6, 2),
+  contentLanguage: text(7, 2),
+  expires: text(8, 2),
+  metadata: table(9, 2),
+  tags: table(10, 2),
   // As a number, for it takes a third of the room.
   sourceModifiedAt: { number: 11, level: 3, write: (at) => at && Date.parse(at), read: timeOf },
   sourceMode: text(12, 3),
-  partChecksums: text(13),
+  partChecksums: text(13, 2),
   description: text(14, 3),
   isPublic: { number: 15, level: 3, write: (value) => value, read: truthOf },
   retention: { number: 16, level: 3, ...rowOf<Retention>({ mode: choice(retentionModes), until: same(untilOf) }) },
@@ -163,16 +163,16 @@ function isEmpty(value: unknown): boolean {
   );
 }
 
-function text(number: number, level = 2) {
+function text(number: number, level: number) {
   const read = (value: unknown) => textOf(value, maxAttributeLength);
   return { number, level, write: (value: string) => value, read };
 }
 
 /** A table as names and values in turn, because the encoding of a map would depend on the decoder. */
-function table(number: number) {
+function table(number: number, level: number) {
   return {
     number,
-    level: 2,
+    level,
     write: (entries: Readonly<Record<string, string>>) => Object.entries(entries).flat(),
     read: (value: unknown): Readonly<Record<string, string>> => {
       const flat = listOf(value).map((each) => textOf(each, maxAttributeLength));

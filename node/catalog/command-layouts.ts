@@ -51,12 +51,11 @@ import { uuidToBytes } from "./uuid-bytes.ts";
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
 /** The fields of every such command in their order, and the optional ones after them. */
-interface CommandLayout<C> {
+type CommandLayout<C> = {
+  /** The lowest level of a group that has such commands. */
+  readonly level: number;
   readonly fields: Layout<Omit<C, "type" | keyof Extras<C>>>;
-  readonly extras?: Definitions<Extras<C>>;
-  /** The lowest level of a group that has such commands; the first if left out. */
-  readonly level?: number;
-}
+} & (keyof Extras<C> extends never ? { readonly extras?: object } : { readonly extras: Definitions<Extras<C>> });
 
 const text = (maxLength: number): Field<string> => ({
   write: (value) => checkedText(value, maxLength),
@@ -109,7 +108,7 @@ const report: Field<ReplicaReport> = {
   },
 };
 
-const mark = { level: firstLevel, write: (value: true) => value, read: markOf } as const;
+const mark = { write: (value: true) => value, read: markOf } as const;
 const attributes = {
   level: (value: FileAttributes) => Math.max(2, fileAttributes.levelOf(value)),
   write: checkedAttributes,
@@ -118,7 +117,7 @@ const attributes = {
 const completed = rowOf({ name, partsBytes: whole });
 const file = { clientId, name };
 const blobOfFile = { ...file, blobId };
-const byOperator = { keepsAnswer: { number: 1, ...mark, level: 3 } } as const;
+const byOperator = { keepsAnswer: { number: 1, level: 3, ...mark } } as const;
 
 /** All changes of an entry give the version of that entry, which names one state of a file: so each file changes once. */
 const fileCommands: Field<readonly FileCommand[]> = {
@@ -147,14 +146,17 @@ export function namesIn(command: FileCommand): readonly FileName[] {
 /** A command's place here is its number in the encoding, for ever: new ones come last. */
 const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command, { readonly type: T }>> } = {
   "register-client": {
+    level: 1,
     fields: { clientId, secretHash: sha256, label: optional(label), at },
     extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret } },
   },
   "rotate-secret": {
+    level: 1,
     fields: { clientId, secretHash: sha256, at },
     extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret }, provenBy: { number: 2, ...provenBy } },
   },
   deposit: {
+    level: 1,
     fields: {
       ...file,
       blobId: optional(blobId),
@@ -171,64 +173,67 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: {
       renews: { number: 1, level: 1, ...blobId },
       attributes: { number: 2, ...attributes },
-      isNewVersion: { number: 3, ...mark, level: 2 },
-      keepsAnswer: { number: 4, ...mark },
+      isNewVersion: { number: 3, level: 2, ...mark },
+      keepsAnswer: { number: 4, level: 1, ...mark },
       provenBy: { number: 5, ...provenBy },
       completes: { number: 6, level: 2, ...completed },
-      sparesFormer: { number: 7, ...mark, level: 3 },
+      sparesFormer: { number: 7, level: 3, ...mark },
     },
   },
   edit: {
+    level: 1,
     fields: { ...file, replicas: optional(replicaCount), contentType, ranking, preconditions, at },
     extras: {
       attributes: { number: 1, ...attributes },
-      keepsAnswer: { number: 2, ...mark },
+      keepsAnswer: { number: 2, level: 1, ...mark },
       provenBy: { number: 3, ...provenBy },
-      isNewVersion: { number: 4, ...mark, level: 2 },
+      isNewVersion: { number: 4, level: 2, ...mark },
       newName: { number: 5, level: 3, ...same(fileNameOf) },
-      isByRule: { number: 7, ...mark, level: 3 },
-      replacesNone: { number: 6, ...mark, level: 3 },
+      isByRule: { number: 7, level: 3, ...mark },
+      replacesNone: { number: 6, level: 3, ...mark },
       replaces: { number: 8, level: 3, ...blobId },
       countsAs: { number: 9, level: 3, ...choice(["replaced"]) },
-      mayShorten: { number: 10, ...mark, level: 3 },
+      mayShorten: { number: 10, level: 3, ...mark },
       seen: { number: 11, level: 3, ...logIndex },
     },
   },
   remove: {
+    level: 1,
     fields: { ...file, preconditions, at },
     extras: {
-      keepsAnswer: { number: 1, ...mark },
+      keepsAnswer: { number: 1, level: 1, ...mark },
       provenBy: { number: 2, ...provenBy },
-      isForGood: { number: 3, ...mark, level: 3 },
+      isForGood: { number: 3, level: 3, ...mark },
       agesFrom: { number: 4, level: 3, ...whole },
       blobId: { number: 5, level: 3, ...blobId },
-      mayShorten: { number: 6, ...mark, level: 3 },
-      needsNoFile: { number: 7, ...mark, level: 3 },
-      sparesFormer: { number: 8, ...mark, level: 3 },
+      mayShorten: { number: 6, level: 3, ...mark },
+      needsNoFile: { number: 7, level: 3, ...mark },
+      sparesFormer: { number: 8, level: 3, ...mark },
     },
   },
-  "report-replicas": { fields: { node, life, position: whole, reports: many(report) } },
-  "collection-fence": { fields: { node, life, upTo: staged } },
-  "add-member": { fields: { member: { write: memberFactsFields, read: memberFactsOf } }, extras: byOperator },
-  "remove-member": { fields: { node, acceptLoss: truth }, extras: byOperator },
-  "reassign-replicas": { fields: { files: many(rowOf({ ...blobOfFile, ranking })) } },
-  "forget-replicas": { fields: { node, life, blobIds: many(blobId) } },
-  "forget-member": { fields: { node, life } },
-  "drain-member": { fields: { node, life, cancel: truth }, extras: byOperator },
-  "note-away": { fields: { node, life, away: truth } },
-  "move-replicas": { fields: { files: many(rowOf({ ...blobOfFile, from: node, to: node })) } },
-  "raise-level": { fields: { level: whole } },
-  "seal-secret": { fields: { clientId, secretHash: sha256, sealedSecret }, level: 2 },
+  "report-replicas": { level: 1, fields: { node, life, position: whole, reports: many(report) } },
+  "collection-fence": { level: 1, fields: { node, life, upTo: staged } },
+  "add-member": { level: 1, fields: { member: { write: memberFactsFields, read: memberFactsOf } }, extras: byOperator },
+  "remove-member": { level: 1, fields: { node, acceptLoss: truth }, extras: byOperator },
+  "reassign-replicas": { level: 1, fields: { files: many(rowOf({ ...blobOfFile, ranking })) } },
+  "forget-replicas": { level: 1, fields: { node, life, blobIds: many(blobId) } },
+  "forget-member": { level: 1, fields: { node, life } },
+  "drain-member": { level: 1, fields: { node, life, cancel: truth }, extras: byOperator },
+  "note-away": { level: 1, fields: { node, life, away: truth } },
+  "move-replicas": { level: 1, fields: { files: many(rowOf({ ...blobOfFile, from: node, to: node })) } },
+  "raise-level": { level: 1, fields: { level: whole } },
+  "seal-secret": { level: 2, fields: { clientId, secretHash: sha256, sealedSecret } },
   "edit-client": {
+    level: 2,
     fields: { clientId },
     extras: {
       label: { number: 1, level: 2, ...label },
       quotaBytes: { number: 2, level: 2, ...whole },
       isDisabled: { number: 3, level: 2, ...truth },
     },
-    level: 2,
   },
   "add-key": {
+    level: 3,
     fields: {
       keyId: clientId,
       clientId,
@@ -240,30 +245,29 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       at,
     },
     extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenBy } },
-    level: 3,
   },
   "remove-key": {
+    level: 3,
     fields: { clientId, keyId: clientId },
-    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, ...mark } },
-    level: 3,
+    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, level: 3, ...mark } },
   },
-  "remove-client": { fields: { clientId, at }, level: 3 },
-  "note-uses": { fields: { uses: many(rowOf({ keyId: clientId, at: whole })) }, level: 3 },
+  "remove-client": { level: 3, fields: { clientId, at } },
+  "note-uses": { level: 3, fields: { uses: many(rowOf({ keyId: clientId, at: whole })) } },
   "set-rules": {
-    fields: { clientId, folder: text(maxNameBytes) },
-    extras: { ...changedKinds, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, ...mark } },
     level: 3,
+    fields: { clientId, folder: text(maxNameBytes) },
+    extras: { ...changedKinds, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, level: 3, ...mark } },
   },
   "set-publication": {
+    level: 3,
     fields: { clientId, folder: text(maxNameBytes) },
-    extras: { ...changedTerms, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, ...mark } },
-    level: 3,
+    extras: { ...changedTerms, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, level: 3, ...mark } },
   },
-  batch: { fields: { commands: fileCommands }, extras: { keepsAnswer: { number: 1, ...mark } }, level: 3 },
+  batch: { level: 3, fields: { commands: fileCommands }, extras: { keepsAnswer: { number: 1, level: 3, ...mark } } },
   "replace-rules": {
-    fields: { clientId, seen: sha256, rules: rulesField },
-    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, ...mark } },
     level: 3,
+    fields: { clientId, seen: sha256, rules: rulesField },
+    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, level: 3, ...mark } },
   },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
@@ -288,7 +292,7 @@ export function levelOfCommand(command: Command): number {
   return codecs.get(command.type)?.levelOf(command) ?? firstLevel;
 }
 
-function codecOf(type: string, { fields, extras = {}, level = firstLevel }: CommandLayout<object>) {
+function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<object>) {
   const row = columnsOf(fields);
   const behind = new OptionalFields<object>(extras);
   const levels = row.flatMap(({ key, levelOf }) => (levelOf === undefined ? [] : [{ key, levelOf }]));

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { hasCode } from "../../node/base/errors.ts";
 import { type ClientId, type CommandId, logIndex, type Sha256, staged } from "../../node/base/ids.ts";
 import { decodeProposal, encodeProposal, mayChangeMembers } from "../../node/catalog/codec.ts";
+import { commandTypes } from "../../node/catalog/command-layouts.ts";
 import { encodeFields } from "../../node/catalog/fields.ts";
 import { maxContentTypeLength } from "../../node/catalog/limits.ts";
 import { decodeMembers, encodeMembers } from "../../node/catalog/member-codec.ts";
@@ -31,6 +32,11 @@ test("Codec: every proposal is read back as it was, and a retry has the same byt
     }),
     { numRuns: 500 },
   );
+});
+
+test("Codec: the random proposals of these tests are of every type", () => {
+  const types = new Set(fc.sample(anyProposal, { numRuns: 1000, seed: 1 }).map(({ command }) => command.type));
+  assert.deepEqual(types, new Set(commandTypes));
 });
 
 const changing = ["add-member", "remove-member", "forget-member", "drain-member", "raise-level"];

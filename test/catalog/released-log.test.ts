@@ -1,6 +1,6 @@
 /**
- * What the first release decided. `released-log/log.br` has 200 logs of 17,595 random entries in all that it applied, as JSON compressed
- * by Brotli: of each the entries, `+` before the bytes of a command and `=` before those of a configuration, and its digest and meta row.
+ * What the releases decided. `released-log/` has for each level logs of random entries that its release applied, as JSON compressed by
+ * Brotli: of each the entries, `+` before the bytes of a command and `=` before those of a configuration, and its digest and meta row.
  * Both are of the rows as that release wrote them.
  */
 import assert from "node:assert/strict";
@@ -10,6 +10,7 @@ import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { logIndex, term } from "../../node/base/ids.ts";
 import { digestHex } from "../../node/catalog/digest.ts";
+import { metaKey } from "../../node/catalog/keys.ts";
 import { readMeta } from "../../node/catalog/meta.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
@@ -23,8 +24,10 @@ interface ReleasedLog {
   readonly meta: string;
 }
 
-const file = new URL("released-log/log.br", import.meta.url);
-const logs = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as readonly ReleasedLog[];
+function logsOf(level: number): readonly ReleasedLog[] {
+  const file = new URL(`released-log/level-${level}.br`, import.meta.url);
+  return JSON.parse(brotliDecompressSync(readFileSync(file)).toString());
+}
 
 function entryOf(text: string, at: number): Entry {
   const kind = text[0] === "+" ? "command" : "configuration";
@@ -32,6 +35,7 @@ function entryOf(text: string, at: number): Entry {
 }
 
 test("Level: a log of the first release comes to the same catalog, to the last bit", () => {
+  const logs = logsOf(1);
   assert.equal(logs.length, 200);
   for (const { entries, digest, meta } of logs) {
     const catalog = new TestCatalog(founding(walkMembers), [], releasedFounding);
@@ -39,5 +43,23 @@ test("Level: a log of the first release comes to the same catalog, to the last b
     const value = rowsOfFirstFormat([...catalog.rows.values()]).at(-1)?.value ?? new Uint8Array();
     assert.equal(digestHex(readMeta({ get: () => value }).digest), digest);
     assert.equal(createHash("sha256").update(value).digest("hex"), meta);
+  }
+});
+
+test("Level: so does a log of the second release, with attributes, hidden files, quotas and zones", () => {
+  const logs = logsOf(2);
+  assert.equal(logs.length, 150);
+  const founders = founding(walkMembers);
+  const members = founders.members.map((member, at) => ({ ...member, zone: "aabbc".charAt(at) }));
+  for (const { entries, digest, meta } of logs) {
+    const catalog = new TestCatalog({ ...founders, members, level: 2 }, []);
+    catalog.applyEntries(entries.map(entryOf));
+    assert.equal(digestHex(catalog.meta.digest), digest);
+    assert.equal(
+      createHash("sha256")
+        .update(catalog.get(metaKey) ?? "")
+        .digest("hex"),
+      meta,
+    );
   }
 });
