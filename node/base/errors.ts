@@ -24,6 +24,7 @@ export type ProblemCode =
   | "client-not-found"
   | "key-not-found"
   | "name-taken"
+  | "limit-reached"
   | "already-a-member"
   | "last-voter"
   | "node-mismatch"

@@ -73,7 +73,7 @@ async function addKey(
 ): ReturnType<KeyVerbs["addKey"]> {
   requireWhole(grant, "manage keys");
   if ((await keysOf(replication.catalog, grant)).length >= mostKeys)
-    throw new DepositoError("too-many-requests", `the client has ${mostKeys} keys: remove some`);
+    throw new DepositoError("limit-reached", `the client has ${mostKeys} keys: remove some`);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(chance);
   const { clientId, provenBy } = grant;
   const secret = credentials?.secret ?? newSecret(chance);

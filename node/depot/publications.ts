@@ -21,7 +21,7 @@ const mostFolders = 100;
 export interface PublicationVerbs {
   /** In the order of the folders. @throws {DepositoError} `forbidden` */
   list(grant: Grant): Promise<readonly Publication[]>;
-  /** Undefined: the folder is not public any more. @throws likewise, `name-taken`, `too-many-requests`: there are too many */
+  /** Undefined: the folder is not public any more. @throws likewise, `name-taken`, `limit-reached` */
   set(grant: Grant, folder: string, change: PublicationChange, asked?: AskedSetting): Promise<Publication | undefined>;
   /** What S3's settings of the bucket that the folder lies in keep from becoming public. */
   blocks(grant: Grant, folder: string): ReadonlySet<PublicBlock>;
@@ -39,7 +39,7 @@ export function publicationVerbs({ replication }: DepotOptions, barrier: SharedB
     list: async (grant) => all(grant),
     async set(grant, folder, change, asked = {}) {
       if (changedPublications(all(grant), folder, change).length > mostFolders)
-        throw new DepositoError("too-many-requests", `${mostFolders} folders are public: unpublish some`);
+        throw new DepositoError("limit-reached", `${mostFolders} folders are public: unpublish some`);
       const { clientId, provenBy } = grant;
       const standing = [...blocksOf(catalog, clientId, folder)];
       const blocks = change.blocks === undefined && standing.length > 0 ? standing : change.blocks;

@@ -41,7 +41,7 @@ export interface RulesPlan {
 export interface RuleVerbs {
   /** In the order of the folders. @throws {DepositoError} `forbidden` */
   list(grant: Grant): Promise<readonly FolderRules[]>;
-  /** @throws likewise, `replicas-out-of-range`, `too-many-requests` */
+  /** @throws likewise, `replicas-out-of-range`, `limit-reached` */
   set(grant: Grant, folder: string, change: RulesChange, asked?: AskedSetting): Promise<FolderRules>;
   /** @throws likewise, `upload-aborted` once the client has left */
   plan(grant: Grant, folder: string, change: RulesChange, asked?: Pick<AskedSetting, "hasLeft">): Promise<RulesPlan>;
@@ -80,10 +80,10 @@ function rulesAfter(options: DepotOptions, grant: Grant, folder: string, change:
   return notTooMany(changedRules(rulesOf(options, grant), folder, change));
 }
 
-/** @throws {DepositoError} `too-many-requests` */
+/** @throws {DepositoError} `limit-reached` */
 function notTooMany(all: readonly FolderRules[]): readonly FolderRules[] {
   if (all.length <= mostFolders) return all;
-  throw new DepositoError("too-many-requests", `${mostFolders} folders can have rules: remove those of some`);
+  throw new DepositoError("limit-reached", `${mostFolders} folders can have rules: remove those of some`);
 }
 
 async function replaceRules(

@@ -15,7 +15,7 @@ const contract: Readonly<Record<number, readonly ProblemCode[]>> = {
   404: ["file-not-found", "no-such-route", "node-not-found", "upload-not-found", "client-not-found", "key-not-found"],
   405: ["method-not-allowed"],
   408: ["upload-timeout"],
-  409: ["node-busy", "already-a-member", "last-voter", "upload-conflict", "name-taken"],
+  409: ["node-busy", "already-a-member", "last-voter", "upload-conflict", "name-taken", "limit-reached"],
   410: ["file-lost"],
   412: ["precondition-failed"],
   413: ["file-too-large"],

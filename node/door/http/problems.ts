@@ -67,6 +67,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "key-not-found": refusal(404, "There is no such key", "GET /v1/keys lists the client's keys."),
   "client-not-found": refusal(404, "There is no such client", "GET /v1/clients lists the clients, for operators."),
   "name-taken": refusal(409, "The public name is taken", "Publish the folder under another name."),
+  "limit-reached": refusal(409, "The client has as many as it may", "Remove some that are not needed any more."),
   "no-such-route": refusal(404, "There is no such route", "GET /openapi.json lists every route of this node."),
   "method-not-allowed": refusal(
     405,

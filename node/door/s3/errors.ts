@@ -113,6 +113,7 @@ const codes: Partial<Record<ErrorCode, S3Code>> = {
   unauthenticated: "InvalidAccessKeyId",
   forbidden: "AccessDenied",
   "name-taken": "BucketAlreadyExists",
+  "limit-reached": "InvalidRequest",
   "file-not-found": "NoSuchKey",
   // As for an object that S3 has archived: it is there, and no program gets its bytes until somebody does something.
   "file-lost": "InvalidObjectState",

@@ -45,7 +45,7 @@ export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[
           body: jsonBody(newKey),
         },
         responses: { 201: documents("The new key", madeKey) },
-        problems: ["invalid-header"],
+        problems: ["invalid-header", "limit-reached"],
       },
       async handle(exchange, grant) {
         const { request, response } = exchange;

@@ -59,7 +59,7 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
         summary: "Let everyone read the files of a folder, without credentials",
         request: { params, headers: repeatable, body: jsonBody(publishing) },
         responses: { 200: documents("What everyone may do there from now on", publicFolder) },
-        problems: ["name-taken", "invalid-header", "precondition-failed"],
+        problems: ["name-taken", "limit-reached", "invalid-header", "precondition-failed"],
       },
       async handle(exchange, grant) {
         const folder = folderOf(exchange);

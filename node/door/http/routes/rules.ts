@@ -58,7 +58,7 @@ export function rulesRoutes({ depot, config }: ApiOptions): readonly Route[] {
             z.union([folderRules, rulesPlan]),
           ),
         },
-        problems: ["invalid-name", "invalid-header", "replicas-out-of-range", "precondition-failed"],
+        problems: ["invalid-name", "invalid-header", "replicas-out-of-range", "precondition-failed", "limit-reached"],
       },
       async handle(exchange, grant) {
         const { dryRun } = readQuery(exchange, editQuery);

@@ -1,6 +1,5 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { isDeepStrictEqual } from "node:util";
-import { hasCode } from "../../../base/errors.ts";
 import { agesFrom } from "../../../catalog/file-changes.ts";
 import { dueAt } from "../../../catalog/rule-work.ts";
 import type { FolderRules } from "../../../catalog/rules.ts";
@@ -69,14 +68,8 @@ async function changeLifecycle(
   const { grant, bucket } = exchange;
   if (bucket === wholeDepot)
     throw new S3Error("InvalidRequest", `${wholeDepot} has no lifecycle: put that of a bucket, or use deposito rule`);
-  try {
-    const change = (all: readonly FolderRules[]) => withConfiguration(all, prefixOf(bucket), configuration);
-    await depot.rules.replace(grant, change, setOnce(exchange, configuration));
-  } catch (error) {
-    // It would not pass if it were asked again.
-    if (hasCode(error, "too-many-requests")) throw new S3Error("InvalidRequest", error.message);
-    throw error;
-  }
+  const change = (all: readonly FolderRules[]) => withConfiguration(all, prefixOf(bucket), configuration);
+  await depot.rules.replace(grant, change, setOnce(exchange, configuration));
 }
 
 function sizeFields(configuration: LifecycleConfiguration | undefined): OutgoingHttpHeaders {
