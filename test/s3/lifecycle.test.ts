@@ -295,3 +295,21 @@ test("S3: the HTTP API shows the rules of a lifecycle, and changes those for oth
   assert.deepEqual(await folders(), [{ folder: "photos/tmp/", deleteAfterDays: 1 }]);
   assert.doesNotMatch((await door.ask("GET", "/photos?lifecycle")).text, /img-/);
 });
+
+test("S3: a rule that was cut short by a wider one tells the time that holds, once others have taken the wider one away", () => {
+  const all = put([], rule("", days(30), "all"), rule("logs/", days(90), "logs"));
+  const told = toldRules(changedRules(all, "b/", { removeAfterMs: null }), "b/");
+  assert.deepEqual(
+    told.map((each) => [each["Filter"], each["Expiration"]]),
+    [[{ Prefix: "logs/" }, { Days: 30 }]],
+  );
+});
+
+test("S3: a rule of 36,500 days is read as it was put, and ends with its lifecycle", () => {
+  const former = "<NoncurrentVersionExpiration><NoncurrentDays>36500</NoncurrentDays></NoncurrentVersionExpiration>";
+  for (const does of [days(36_500), former]) {
+    const all = put([], rule("a/", does, "century"));
+    assert.deepEqual(idsOf(all), ["century"]);
+    assert.deepEqual(put(all), []);
+  }
+});

@@ -79,16 +79,23 @@ function removing(rules: Kinds): RulesChange {
 /** The rules of a bucket as S3 tells them: as they were put, but for those that were changed in another way since. */
 export function toldRules(all: readonly FolderRules[], bucket: string): readonly ToldRule[] {
   const configuration = configurationOf(all, bucket);
-  const said = asked(configuration);
   const standing = new Map(sayable(all, bucket).map((each) => [each.folder, each]));
-  const isAsPut = (folder: string) =>
+  const isAsSaid = (said: ReadonlyMap<string, Kinds>, folder: string) =>
     kinds.every((kind) => {
       const wanted = said.get(folder)?.[kind];
       const isOthers = kind === "keepFormerMs" && configuration !== undefined && wanted === undefined;
       return isOthers || isDeepStrictEqual(standing.get(folder)?.[kind], wanted);
     });
-  const put = configuration?.rules.filter(({ asks }) => asks === undefined || isAsPut(asks.folder)) ?? [];
-  const others = [...standing.values()].filter(({ folder }) => !isAsPut(folder));
+  const changed = new Set<string>();
+  let put = configuration?.rules ?? [];
+  // A rule that is not told any more may have shortened the times of those inside it.
+  for (let count = -1; count < changed.size; ) {
+    count = changed.size;
+    const said = shortest(put.flatMap(({ asks }) => asks ?? []));
+    for (const folder of [...said.keys(), ...standing.keys()]) if (!isAsSaid(said, folder)) changed.add(folder);
+    put = put.filter(({ asks }) => asks === undefined || !changed.has(asks.folder));
+  }
+  const others = [...standing.values()].filter(({ folder }) => changed.has(folder));
   return [...put.map(({ told }) => told), ...others.map((rules) => ruleFor(rules, bucket))];
 }
 
@@ -127,9 +134,10 @@ function soonest(all: readonly LaterCount[]): LaterCount | undefined {
 
 /** The rules of a bucket's folders, as far as S3 can say them. */
 function sayable(all: readonly FolderRules[], bucket: string): readonly (Kinds & Pick<FolderRules, "folder">)[] {
+  const said = asked(configurationOf(all, bucket));
   const inside = all
     .filter(({ folder }) => folder.startsWith(bucket))
-    .map(({ folder, ...its }) => ({ folder, ...only(its, (kind) => isSayable(its[kind])) }));
+    .map(({ folder, ...its }) => ({ folder, ...only(its, (kind) => isSayable(its[kind], said.get(folder)?.[kind])) }));
   const meant = shortest(inside);
   return inside
     .map(({ folder, ...its }) => {
@@ -143,10 +151,10 @@ function only(rules: Kinds, isMeant: (kind: keyof Kinds) => boolean): Kinds {
   return Object.fromEntries(chosen.map((kind) => [kind, rules[kind]]));
 }
 
-/** S3 counts whole days, from 1 on where something ends. */
-function isSayable(value: Kinds[keyof Kinds]): boolean {
+/** S3 counts whole days, from 1 on where something ends. The longest time means "for ever", unless S3 has `said` it. */
+function isSayable(value: Kinds[keyof Kinds], said: Kinds[keyof Kinds]): boolean {
   if (typeof value === "object") return value.afterMs % dayMs === 0;
-  return value !== undefined && value > 0 && value % dayMs === 0 && value < forEverMs;
+  return value !== undefined && value > 0 && value % dayMs === 0 && (value < forEverMs || value === said);
 }
 
 /** For how long former versions are kept where S3 does not say it any more: for ever, where it has switched them on. */
