@@ -28,6 +28,7 @@ export class TarReader {
   #leftBytes = 0;
   #paddingBytes = 0;
   readonly #global = new Map<string, TarText>();
+  #globalBytes = 0;
 
   constructor(archive: AsyncIterable<Uint8Array>) {
     this.#chunks = archive[Symbol.asyncIterator]();
@@ -36,6 +37,7 @@ export class TarReader {
   /** The next entry; undefined at the end. What was not read of the former one is passed over. @throws {TarError} */
   async next(): Promise<TarEntry | undefined> {
     const records = new Map(this.#global);
+    let extraBytes = this.#globalBytes;
     for (;;) {
       while ((await this.piece()) !== undefined);
       const block = await this.#take(blockBytes);
@@ -45,7 +47,9 @@ export class TarReader {
       const type = String.fromCharCode(block[fields.type] ?? 0);
       this.#begin(readNumber(block, fields.size));
       if (!"xgLK".includes(type)) return this.#entryOf(block, type, records);
-      if (this.#leftBytes > mostExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
+      extraBytes += this.#leftBytes;
+      if (type === "g") this.#globalBytes += this.#leftBytes;
+      if (extraBytes > mostExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
       const bytes = await this.whole();
       if (type === "L") records.set("path", textOf(endedByNul(bytes)));
       else if (type !== "K")

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { paddingOf } from "../../client/tar/format.ts";
+import { blockBytes, checksumOf, fields, paddingOf } from "../../client/tar/format.ts";
 import { type TarEntry, TarError, TarReader } from "../../client/tar/read.ts";
 import { tarEnd, tarHead } from "../../client/tar/write.ts";
 import { temporaryFolder } from "../support/serve.ts";
@@ -128,6 +128,21 @@ function write(folder: string, name: string): void {
   mkdirSync(dirname(join(folder, name)), { recursive: true });
   writeFileSync(join(folder, name), name);
 }
+
+test("Tar: records that come in many headers are bounded together, for one file and for all", async () => {
+  const headOf = (at: number, type: string) => {
+    const records = new Map([[`note${at}`, "a".repeat(400_000)]]);
+    const head = tarHead({ name: "a", sizeBytes: 0, modifiedMs: 0, mode: 0, records });
+    head[fields.type] = type.charCodeAt(0);
+    head.set(Buffer.from(checksumOf(head.subarray(0, blockBytes)).toString(8).padStart(6, "0")), fields.checksum[0]);
+    return head;
+  };
+  const ofOne = [0, 1, 2].map((at) => headOf(at, "x"));
+  const withOneFile = ofOne.map((head, at) => (at < 2 ? head.subarray(0, -blockBytes) : head));
+  assert.equal((await all(Buffer.concat([...ofOne, tarEnd]), 65_536)).length, 3);
+  for (const heads of [withOneFile, [0, 1, 2].map((at) => headOf(at, "g"))])
+    await assert.rejects(all(Buffer.concat([...heads, tarEnd]), 65_536), /more than 1 MiB/);
+});
 
 interface Written {
   readonly name: string;

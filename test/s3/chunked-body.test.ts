@@ -79,3 +79,9 @@ test("S3 chunks: a body that ends early, or is of another length than it says, i
   for (const decodedBytes of [9, 11])
     await assert.rejects(decode(body, { decodedBytes }), refusedWith("IncompleteBody"));
 });
+
+test("S3 chunks: fields without end behind the last chunk are refused, and not kept in memory", async () => {
+  const fields = Array.from({ length: 1000 }, (_, at) => `x-${at}:value`).join("\r\n");
+  const body = wrap(["a cat"], { trailer: fields, isSigned: false });
+  await assert.rejects(decode(body, { signing: undefined, hasTrailer: true }), refusedWith("InvalidRequest"));
+});

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { readForm } from "../../node/door/s3/form/read-form.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
-import { uploadIdOf } from "./support/answers.ts";
+import { refusedWith, uploadIdOf } from "./support/answers.ts";
 import { openDoor } from "./support/open-door.ts";
 import { type Answer } from "./support/s3-client.ts";
 
@@ -119,4 +120,23 @@ test("S3: a form and an upload in parts count among the deposits, and their byte
   const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
   await door.ask("POST", url, { body: `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>` });
   assert.equal(deposits(), depositsBefore + 2);
+});
+
+test("S3 form: one whose file does not begin is not read to its end, since its sender is not known yet", async () => {
+  const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
+  for (const begin of ["", `--${boundary}\r\nContent-Disposition: form-data; name="key"\r\n\r\n`]) {
+    let pieces = 0;
+    async function* bytes(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from(begin);
+      for (; pieces < 200; pieces++) yield Buffer.alloc(64 * 1024, "a");
+    }
+    await assert.rejects(readForm({ headers }, bytes()), refusedWith("MalformedPOSTRequest"));
+    assert.ok(pieces < 100, `${pieces} pieces were read`);
+  }
+});
+
+test("S3 form: its file may be longer than what may come before it", async () => {
+  const answer = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
+  assert.equal(answer.status, 204, answer.text);
+  assert.ok(Number((await door.ask("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
 });

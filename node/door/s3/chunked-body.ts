@@ -16,6 +16,8 @@ export interface ChunkedBody {
 }
 
 const maxLineBytes = 8 * 1024;
+/** SDKs send a checksum and a signature there, and all lines are held in memory. */
+const maxTrailerLines = 32;
 
 /**
  * The bytes of a body without the chunks around them:
@@ -89,7 +91,10 @@ const maxHeadLength = 100;
 
 async function readTrailer(reader: PieceReader, { signing, hasTrailer, onTrailer }: ChunkedBody, signature: string) {
   const fields = new Map<string, string>();
+  let lineCount = 0;
   for (let line = await reader.lastLine(); line !== undefined; line = await reader.lastLine()) {
+    if (++lineCount > maxTrailerLines)
+      throw new S3Error("InvalidRequest", `more than ${maxTrailerLines} lines follow the last chunk`);
     // Between the fields and their signature some SDKs send an empty line.
     if (line === "") continue;
     const colon = line.indexOf(":");

@@ -16,6 +16,8 @@ export interface Form {
 
 /** Of all fields together: they are held in memory before it is known who sends them. */
 const maxFieldsBytes = 64 * 1024;
+/** The parser passes over much without a word, such as text before the first field. This leaves room for all that it takes. */
+const maxBytesBeforeFile = 2 * 1024 * 1024;
 /** Fields may name the file many times. No system has longer names. */
 const maxFileNameLength = 1024;
 const limits = { fields: 100, fieldSize: maxFieldsBytes, fieldNameSize: 256, files: 1, headerSize: 16 * 1024 };
@@ -35,6 +37,13 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
       return malformed(error);
     }
     const source = Readable.from(bytes, { objectMode: false });
+    let readBytes = 0;
+    const count = (piece: Uint8Array) => {
+      readBytes += piece.byteLength;
+      if (readBytes <= maxBytesBeforeFile) return;
+      malformed(new Error(`its file does not begin within ${maxBytesBeforeFile} bytes`));
+      source.destroy();
+    };
     parser.on("field", (name, value) => {
       fields.set(name.toLowerCase(), value);
       fieldsBytes += Buffer.byteLength(value);
@@ -43,6 +52,7 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
       source.destroy();
     });
     parser.on("file", (_, file: BusboyFileStream, sentName: string | undefined, __, fileType) => {
+      source.off("data", count);
       const fileName = sentName ?? "";
       // A connection that breaks must end the file, too, and not look like its end.
       source.on("error", (error) => file.destroy(error));
@@ -57,7 +67,7 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
     );
     parser.on("error", malformed);
     source.on("error", reject);
-    source.pipe(parser);
+    source.on("data", count).pipe(parser);
   });
 }
 
