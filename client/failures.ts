@@ -27,18 +27,21 @@ class NetworkError extends Error {
 export function networkError(thrown: unknown, given?: AbortSignal): Error {
   const error = given?.aborted === true ? (given.reason as unknown) : thrown;
   const { cause } = error instanceof Error ? error : { cause: undefined };
-  const { code, message } = { ...readError(error), ...readError(cause) };
+  const { code, message, syscall } = { ...readError(error), ...readError(cause) };
+  // A connection that was made ends with some of the same codes when the network goes away.
+  const wasMade = syscall === "read" || syscall === "write";
   return new NetworkError(
     code ?? message ?? String(error),
-    unsentCodes.has(code ?? "") || unproven.test(code ?? ""),
+    (unsentCodes.has(code ?? "") && !wasMade) || unproven.test(code ?? ""),
     error,
   );
 }
 
-function readError(error: unknown): { readonly code?: string; readonly message?: string } {
+function readError(error: unknown): { readonly code?: string; readonly message?: string; readonly syscall?: unknown } {
   if (!(error instanceof Error)) return {};
   const code = "code" in error && typeof error.code === "string" ? { code: error.code } : {};
-  return error.message === "" ? code : { ...code, message: error.message };
+  const facts = "syscall" in error ? { ...code, syscall: error.syscall } : code;
+  return error.message === "" ? facts : { ...facts, message: error.message };
 }
 
 /** Whether the requested change may have happened in spite of this error. */

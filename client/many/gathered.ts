@@ -1,7 +1,9 @@
+import { orAborted } from "../pause.ts";
 import type { FailedFile } from "./results.ts";
 
 interface Waiting<Call, Answer> {
   readonly call: Call;
+  readonly signal: AbortSignal | undefined;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -27,12 +29,13 @@ export class Gathered<Call extends { readonly name: string }, Answer extends obj
     this.#bytesOf = bytesOf;
   }
 
-  /** @throws what the call alone would throw */
-  ask(call: Call): Promise<Answer> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ call, resolve, reject });
+  /** A call that is aborted while it waits is not sent. @throws what the call alone would throw */
+  ask(call: Call, signal?: AbortSignal): Promise<Answer> {
+    const answer = new Promise<Answer>((resolve, reject) => {
+      this.#waiting.push({ call, signal, resolve, reject });
       this.#sendSoon();
     });
+    return orAborted(answer, signal);
   }
 
   /** Calls that are made in the same turn wait for each other. */
@@ -62,7 +65,8 @@ export class Gathered<Call extends { readonly name: string }, Answer extends obj
   }
 
   async #sendNext(): Promise<void> {
-    const some = this.#waiting.splice(0, this.#fitting());
+    const some = this.#waiting.splice(0, this.#fitting()).filter(({ signal }) => signal?.aborted !== true);
+    if (some.length === 0) return;
     try {
       const results = await this.#send(some.map(({ call }) => call));
       for (const [at, { resolve, reject }] of some.entries()) {

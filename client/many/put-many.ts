@@ -78,14 +78,18 @@ export class ManyPuts {
   /** In the order of `files`. */
   async putTogether(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
     const { signal } = this.#options;
+    const results = new Map<SmallFile, PutResult>();
     try {
-      if (this.#isTogether) return await this.#putSmall(files);
+      if (this.#isTogether) await this.#putSmall(files, results);
     } catch (error) {
       signal?.throwIfAborted();
-      if (!isUnknownRoute(error)) return files.map(({ name }) => ({ name, error: error as Error }));
+      if (!isUnknownRoute(error))
+        return files.map((file) => results.get(file) ?? { name: file.name, error: error as Error });
       this.#isTogether = false;
     }
-    return await Promise.all(files.map(({ file, bytes }) => this.#putAlone({ ...file, source: bytes })));
+    return await Promise.all(
+      files.map(async (each) => results.get(each) ?? (await this.#putAlone({ ...each.file, source: each.bytes }))),
+    );
   }
 
   #putAlone(file: FileToPut): Promise<PutResult> {
@@ -99,14 +103,14 @@ export class ManyPuts {
     return { ...this.#options, ...file, ...termsOf(this.#options), ...termsOf(file), ifNoneMatch };
   }
 
-  async #putSmall(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
-    const results = new Map(this.#isAskedFirst ? await this.#known(files) : []);
+  /** Adds to `results` as it goes: what the first request has deposited stays so where the second one fails. */
+  async #putSmall(files: readonly SmallFile[], results: Map<SmallFile, PutResult>): Promise<void> {
+    if (this.#isAskedFirst) for (const [file, result] of await this.#known(files)) results.set(file, result);
     const left = files.filter((file) => !results.has(file));
     this.#isAskedFirst &&= results.size > 0;
     const { signal } = this.#options;
     const sent = await untilDecided(this.#connection, left, signal, (some, key) => this.#send(some, key));
     for (const [at, file] of left.entries()) if (sent[at] !== undefined) results.set(file, sent[at]);
-    return files.flatMap((file) => results.get(file) ?? []);
   }
 
   /** What comes of the files whose bytes the cluster has. */

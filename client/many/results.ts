@@ -23,7 +23,7 @@ function isRefused(part: object): part is RefusedFile {
 }
 
 /** Nodes of earlier releases do not know requests for many files. */
-export function isUnknownRoute(error: unknown): boolean {
+export function isUnknownRoute(error: unknown): error is DepositoProblem {
   return error instanceof DepositoProblem && error.slug === "no-such-route";
 }
 

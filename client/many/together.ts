@@ -55,7 +55,7 @@ export class Together implements Singly {
     const isPlain = waitSeconds === undefined && inParts !== true && paused === undefined;
     const small = isPlain ? await readSmall({ ...options, name, source, size }) : undefined;
     if (small === undefined) return await this.#singly.put(name, source, options);
-    const answer = await this.#puts.ask(small);
+    const answer = await this.#puts.ask(small, options.signal);
     onProgress?.({ bytes: answer.size, total: answer.size });
     return answer;
   }
@@ -72,10 +72,10 @@ export class Together implements Singly {
   edit(name: string, change: EditRequest, options: EditOptions = {}): Promise<FileRecordJson> {
     const { ifMatch, waitSeconds } = options;
     if (waitSeconds !== undefined) return this.#singly.edit(name, change, options);
-    return this.#edits.ask({ name, change, ifMatch });
+    return this.#edits.ask({ name, change, ifMatch }, options.signal);
   }
 
-  async remove(name: string, { ifMatch }: Pick<EditOptions, "ifMatch"> = {}): Promise<void> {
-    await this.#removals.ask({ name, ifMatch });
+  async remove(name: string, { ifMatch, signal }: Pick<EditOptions, "ifMatch" | "signal"> = {}): Promise<void> {
+    await this.#removals.ask({ name, ifMatch }, signal);
   }
 }

@@ -2,7 +2,7 @@ import type { Connection } from "../connection.ts";
 import { DepositoProblem } from "../errors.ts";
 import { mayPass } from "../failures.ts";
 import { newRequestKey } from "../request-key.ts";
-import type { FailedFile } from "./results.ts";
+import { type FailedFile, isUnknownRoute } from "./results.ts";
 
 /** What a node answered for the first files of those that it was asked for: for all, unless it could not go on. */
 export interface ManyAnswers<Answer> {
@@ -24,8 +24,22 @@ export async function untilDecided<File extends { readonly name: string }, Answe
   const patience = connection.patience();
   const results = new Map<File, Answer | FailedFile>();
   for (let left = files; left.length > 0; ) {
-    const { endpoint, answers } = await ask(left, key);
-    for (const [at, file] of left.entries()) results.set(file, answers[at] ?? { name: file.name, error: cutOff });
+    let endpoint: string;
+    try {
+      const asked = await ask(left, key);
+      endpoint = asked.endpoint;
+      for (const [at, file] of left.entries())
+        results.set(file, asked.answers[at] ?? { name: file.name, error: cutOff });
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (results.size === 0) throw error;
+      // Those that are decided stay so. A node of an earlier release is passed over, since only this request knows the key.
+      if (!isUnknownRoute(error)) {
+        for (const file of left) results.set(file, { name: file.name, error: error as Error });
+        break;
+      }
+      endpoint = error.endpoint ?? "";
+    }
     left = left.filter((file) => mayBeOtherwise(results.get(file)));
     const failed = left.length > 0 ? results.get(left[0] as File) : undefined;
     if (failed === undefined || !("error" in failed)) break;

@@ -101,3 +101,77 @@ test("Library: what a page bundles of it has no module of Node and one package",
     new Set(["@noble/hashes"]),
   );
 });
+
+test("Library: a change keeps its key where the way to the node was lost after the connection was made", async () => {
+  for (const [syscall, keyCount] of [
+    ["read", 1],
+    ["write", 1],
+    ["connect", 2],
+  ] as const) {
+    const lost = Object.assign(new Error(`${syscall} EHOSTUNREACH`), { code: "EHOSTUNREACH", syscall });
+    const { client, keys } = scripted((host) =>
+      host === "one" ? lost : Response.json({ name: "a", sha256: "", placement: [] }),
+    );
+    await client.edit("a", { replicas: 2 });
+    assert.equal(keys.size, keyCount, syscall);
+  }
+});
+
+test("Library: files of many that are done stay so, whatever the request for the others comes to", async () => {
+  const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
+  const results = [
+    { name: "a", outcome: "removed" },
+    { name: "b", outcome: "refused", problem: later },
+  ];
+  const { client } = scripted((host) =>
+    host === "one" ? Response.json({ results }) : problem(401, "unauthenticated"),
+  );
+  const told = await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }]));
+  assert.deepEqual(
+    told.map((each) => "error" in each),
+    [false, true],
+  );
+});
+
+test("Library: the rest of many is not done one by one with all others at a node of an earlier release", async () => {
+  const removed = (name: string) => ({ name, outcome: "removed" });
+  const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
+  const answers = [[removed("a"), { name: "b", outcome: "refused", problem: later }], [removed("b")]];
+  const { client, keys } = scripted((host) =>
+    host === "one" ? Response.json({ results: answers.shift() }) : problem(404, "no-such-route"),
+  );
+  assert.deepEqual(await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }])), ["a", "b"].map(removed));
+  assert.equal(keys.size, 1);
+});
+
+test("Library: files that were deposited without their bytes stay so where the bytes of the others are refused", async () => {
+  const unknown = { type: "/problems/file-not-found", status: 404, title: "", detail: "" };
+  const results = [
+    { name: "a", outcome: "created", sha256: "" },
+    { name: "b", outcome: "refused", problem: unknown },
+  ];
+  const answers = [Response.json({ results })];
+  const { client } = scripted(() => answers.shift() ?? problem(401, "unauthenticated"));
+  const told = await Array.fromAsync(client.putMany(["a", "b"].map((name) => ({ name, source: name }))));
+  assert.deepEqual(
+    told.map((each) => "error" in each),
+    [false, true],
+  );
+});
+
+test("Library: a call that waits for others ends with its own signal, and is not sent", async () => {
+  const { client, asked } = scripted(() => problem(403, "forbidden"));
+  const together = client.together();
+  const stop = new AbortController();
+  const { signal } = stop;
+  const calls = () => [
+    together.put("a", "text", { signal }),
+    together.edit("b", { replicas: 1 }, { signal }),
+    together.remove("c", { signal }),
+  ];
+  const waiting = calls();
+  stop.abort(new Error("enough"));
+  await Promise.all([...waiting, ...calls()].map((call) => assert.rejects(call, /enough/)));
+  await assert.rejects(together.remove("d"), { slug: "forbidden" });
+  assert.equal(asked.length, 1);
+});
