@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { elements } from "./support/answers.ts";
+import { HttpClient } from "./support/http-client.ts";
+import { openDoor } from "./support/open-door.ts";
+
+const { cluster, door: s3 } = await openDoor(1);
+const on = { body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" };
+
+/** Each page is asked for when the one before it has been dealt with. */
+async function* pages(url: string) {
+  for (let more = ""; ; ) {
+    const { text } = await s3.ask("GET", url + more);
+    yield text;
+    const [key] = elements(text, "NextKeyMarker");
+    if (key === undefined) return;
+    more = `&key-marker=${encodeURIComponent(key)}&version-id-marker=${elements(text, "NextVersionIdMarker")[0] ?? ""}`;
+  }
+}
+
+test("S3's versions: a folder is listed also where a page ends before it, and it begins with what S3 does not show", {
+  todo: true,
+}, async () => {
+  const api = await HttpClient.open(cluster, 0);
+  await s3.ask("PUT", "/plain");
+  const keep = JSON.stringify({ folder: "plain/", keepVersionsDays: 7 });
+  await api.ask("PATCH", "/v1/rules", { headers: { "content-type": "application/json" }, body: keep });
+  for (const key of ["a", "dir/x", "dir/y"]) await s3.ask("PUT", `/plain/${key}`, { body: key });
+  await s3.ask("DELETE", "/plain/dir/x");
+  await s3.ask("PUT", "/plain?versioning", on);
+  const found = [];
+  for await (const text of pages("/plain?versions&delimiter=%2F&max-keys=1"))
+    found.push(...elements(text, "Key"), ...elements(text, "Prefix").filter(Boolean));
+  assert.deepEqual(found, ["a", "dir/"]);
+});
+
+test("S3's versions: a bucket is empty when each page of its list was deleted before the next was asked for", {
+  todo: true,
+}, async () => {
+  await s3.ask("PUT", "/purge");
+  await s3.ask("PUT", "/purge?versioning", on);
+  for (const body of "12345") await s3.ask("PUT", "/purge/a", { body });
+  for await (const text of pages("/purge?versions&max-keys=2"))
+    for (const id of elements(text, "VersionId")) await s3.ask("DELETE", `/purge/a?versionId=${id}`);
+  assert.deepEqual(elements((await s3.ask("GET", "/purge?versions")).text, "VersionId"), []);
+});
