@@ -31,7 +31,14 @@ import { Line } from "./line.ts";
 /** What a list goes on behind: a group or all versions of a name, or one of them. */
 export interface VersionsPlace {
   readonly name: string;
-  readonly at?: { readonly version: Version; readonly isMarker: boolean } | undefined;
+  readonly at?: VersionPlace | undefined;
+}
+
+interface VersionPlace {
+  readonly version: Version;
+  readonly isMarker: boolean;
+  /** The version that was the file then, 0 for none; undefined where a client has named the place. */
+  readonly file?: number | undefined;
 }
 
 export interface ListVersionsRequest extends Pick<ListRequest, "grant" | "prefix" | "delimiter" | "limit" | "hasLeft"> {
@@ -80,6 +87,7 @@ export async function listShown(
   let last = after;
   let name = passed?.name;
   let history = new History(false);
+  let file = 0;
   for (let left = mostRows; left > 0; left -= 1) {
     if (left % 1000 === 0 && request.hasLeft?.() === true)
       throw new DepositoError("upload-aborted", "the client went away");
@@ -87,7 +95,10 @@ export async function listShown(
     if (row === undefined) return { entries, next: undefined };
     const record = listedFile(clientId, row);
     const its = nameBefore(record.name) ?? record.name;
-    if (its !== name) history = new History();
+    const isPresent = its === record.name;
+    if (isPresent || its !== name) file = isPresent ? originOf(record).version : 0;
+    if (isPresent && passed?.name === its && !hasComeBack(record, passed)) continue;
+    if (isPresent || its !== name) history = new History();
     name = its;
     const shown = history.shown(record);
     const group = groupOf(its, request);
@@ -96,9 +107,9 @@ export async function listShown(
       // One more than asked for tells that there is a next page.
       if (entries.length === limit) return { entries, next: last };
       entries.push(entry);
-      last = placeOf(entry);
+      last = placeOf(entry, file);
     }
-    if (shown === undefined) last = placeOf({ type: "version", name: its, record, isLatest: false });
+    if (shown === undefined) last = placeOf({ type: "version", name: its, record, isLatest: false }, file);
     if (isOnlyUndo(record)) lines[1]?.leap(afterFilePrefix(clientId, formerNamesOf(its)));
     else if (shown !== undefined && group !== undefined)
       for (const [at, key] of behind(clientId, group).entries()) lines[at]?.leap(key);
@@ -138,9 +149,14 @@ function entriesOf(
   return hasMarker ? [{ type: "marker", name, record, isLatest: isNewest }, version] : [version];
 }
 
-function placeOf(entry: ListedVersion): VersionsPlace {
+function placeOf(entry: ListedVersion, file: number): VersionsPlace {
   if (entry.type === "group") return { name: entry.prefix };
-  return { name: entry.name, at: { version: originOf(entry.record).version, isMarker: entry.type === "marker" } };
+  return { name: entry.name, at: { version: originOf(entry.record).version, isMarker: entry.type === "marker", file } };
+}
+
+/** An older version becomes the file when those of the page before are deleted, and is still to be listed then. */
+function hasComeBack(file: FileRecord, { at }: VersionsPlace): boolean {
+  return at?.file !== undefined && file.earlier !== undefined && originOf(file).version > at.file;
 }
 
 /** Whether an entry of the name with which the page before ended was in it, or comes after a newer `null` version that was. */
@@ -169,7 +185,8 @@ function rangesOf(catalog: CatalogReader, request: ListVersionsRequest, within: 
   if (after === undefined) return [files, formers];
   const name = after.name as FileName;
   const group = groupOf(name, request);
-  if (group !== undefined) {
+  // With a version, the page before ended among rows that S3 does not show, and has not listed their group.
+  if (group !== undefined && after.at === undefined) {
     const [nextFile, nextFormer] = behind(clientId, group);
     return [rangeFrom(files, nextFile), rangeFrom(formers, nextFormer)];
   }
@@ -177,7 +194,8 @@ function rangesOf(catalog: CatalogReader, request: ListVersionsRequest, within: 
   const from = last ?? afterFilePrefix(clientId, formerNamesOf(name));
   // Of a delete marker the version itself comes next.
   const nextFormer = last === undefined || after.at?.isMarker === true ? from : keyAfter(from);
-  return [rangeFrom(files, keyAfter(fileKey(clientId, name))), rangeFrom(formers, nextFormer)];
+  const file = fileKey(clientId, name);
+  return [rangeFrom(files, last === undefined ? keyAfter(file) : file), rangeFrom(formers, nextFormer)];
 }
 
 /** Where S3 never had versions switched on, there is only what is there now. */

@@ -63,10 +63,10 @@ function lineOf(entry: Exclude<ListedVersion, { type: "group" }>, Owner: XmlFiel
 }
 
 /** Where a list goes on: the version of the deposit tells it also when that one was deleted since. */
-const placeText = /^(\d{1,16})(-gone)?$/;
+const placeText = /^(\d{1,16})-(\d{1,16})(-gone)?$/;
 
 function textOf({ at }: VersionsPlace): string | undefined {
-  return at && `${at.version}${at.isMarker ? "-gone" : ""}`;
+  return at && `${at.version}-${at.file ?? 0}${at.isMarker ? "-gone" : ""}`;
 }
 
 /** The marker may also be the id of a version. @throws {S3Error} `InvalidArgument` */
@@ -77,8 +77,9 @@ async function placeIn(
   marker: string,
 ): Promise<VersionsPlace> {
   if (marker === "") return { name };
-  const [, digits, gone] = placeText.exec(marker) ?? [];
-  if (digits !== undefined) return { name, at: { version: version(Number(digits)), isMarker: gone !== undefined } };
+  const [, digits, file, gone] = placeText.exec(marker) ?? [];
+  if (digits !== undefined)
+    return { name, at: { version: version(Number(digits)), isMarker: gone !== undefined, file: Number(file) } };
   const id = versionIn(marker);
   const record = await unlessMissing(() => options.depot.versions.s3.find(grant, name as FileName, id));
   return record === undefined
