@@ -7,6 +7,7 @@ import { defaultTuning, type ReplicationTuning, type ReplicationWitness } from "
 import { type Network, systemNetwork } from "./network.ts";
 import { type SegmentTuning, segmentTuningFor } from "./storage/blobs/segment-tuning.ts";
 import type { StorageDisk } from "./storage/disk.ts";
+import type { StorageTuning } from "./storage/place.ts";
 import { systemDisk } from "./storage/system/system-disk.ts";
 
 /**
@@ -22,6 +23,8 @@ export interface Environment {
   /** The highest level that this node can follow: that of its build, except in tests of upgrades. */
   readonly level: number;
   readonly tuning: ReplicationTuning;
+  /** Only what differs from the usual. */
+  readonly storage: Partial<StorageTuning>;
   readonly keeping: KeepingPace;
   readonly recentBytes: number;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
@@ -37,6 +40,7 @@ export const systemEnvironment: Environment = {
   newMetrics: createProcessMetrics,
   level: currentLevel,
   tuning: defaultTuning,
+  storage: {},
   keeping: defaultKeeping,
   recentBytes: defaultRecentBytes,
   segments: segmentTuningFor,

@@ -211,6 +211,7 @@ async function openDirectory({ own, logger, environment, resources }: NodeContex
     path: own.dataDir,
     nodeId: own.id,
     disk: environment.disk,
+    tuning: environment.storage,
     logger,
     appliedOf: (catalog) => readMeta(catalog).applied,
   });

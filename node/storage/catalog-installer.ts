@@ -6,7 +6,7 @@ import { type CatalogStoreOnDisk, VerifiedReader } from "./catalog-store.ts";
 import { syncDirectory } from "./directories.ts";
 import { unmeasured } from "./disk-errors.ts";
 import { createLevel } from "./level.ts";
-import { installLevelOptions, type Place } from "./place.ts";
+import { installLevelOptions, type Place, type StorageTuning } from "./place.ts";
 import type { CatalogInstaller } from "./types.ts";
 
 /** Makes `generation` the current one, durably, in `atTerm` at least; then closes and removes the former. */
@@ -25,7 +25,7 @@ export async function installGeneration(
   const level = await createLevel(installLevelOptions(place, generation));
   const reader = new VerifiedReader(path, level);
   let batches = 0;
-  let uncheckedBytes = 0;
+  let catalogBytes = 0;
   let hasEnded = false;
   const refuseEnded = () => {
     if (hasEnded) throw new DepositoError("storage-failed", "the installation has ended");
@@ -34,11 +34,9 @@ export async function installGeneration(
     range: (bounds) => reader.range(bounds),
     async write(writes) {
       refuseEnded();
-      for (const { key, value } of writes) uncheckedBytes += key.byteLength + (value?.byteLength ?? 0);
-      if (uncheckedBytes >= checkEveryBytes) {
-        await requireSpareRoom(place);
-        uncheckedBytes = 0;
-      }
+      const batchBytes = writes.reduce((sum, { key, value }) => sum + key.byteLength + (value?.byteLength ?? 0), 0);
+      catalogBytes += batchBytes;
+      await requireFree(place, batchBytes + spareBytesFor(catalogBytes, place.tuning));
       batches += 1;
       await level.write(batchOf(writes, batches), { sync: false });
     },
@@ -64,13 +62,15 @@ export async function installGeneration(
   };
 }
 
-const checkEveryBytes = 8 << 20;
-/** The log and the hard state still have to be written, and LevelDB writes much twice. */
-const spareBytes = 48 << 20;
+/** LevelDB writes its buffer a second time as a table, and the log and the hard state need room meanwhile. */
+function spareBytesFor(catalogBytes: number, { installWriteBufferBytes }: StorageTuning): number {
+  return 1.5 * Math.min(catalogBytes, installWriteBufferBytes);
+}
 
-async function requireSpareRoom({ disk, layout }: Place): Promise<void> {
+/** Asked before each write, since one that finds the disk full ends the node, and would do so again after each start. */
+async function requireFree({ disk, layout }: Place, neededBytes: number): Promise<void> {
   const { freeBytes } = await disk.room(layout.root).catch((error: unknown) => unmeasured(layout.root, error));
-  if (freeBytes >= spareBytes) return;
+  if (freeBytes >= neededBytes) return;
   throw new DepositoError(
     "not-enough-space",
     `${layout.root}: another catalog needs more room than the ${Math.ceil(freeBytes / 2 ** 20)} MiB that are left: make room, and it is made again`,

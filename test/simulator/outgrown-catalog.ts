@@ -15,7 +15,7 @@ const files = Math.ceil(minFreeBytes / nameLength);
 const ordersAtOnce = 8;
 /** More entries than a log that is not held has behind its catalog. */
 const keptEntries = 32;
-/** Of its catalog's size a disk has so much free: one that is being installed is not packed, and larger by a third. */
+/** Of its catalog's size a disk has so much free: the newer one may be larger by a third, with a task for each of the node's replicas. */
 const freeShare = 0.8;
 const askAgainMs = 25;
 /** A node has opened its LevelDBs by then. */

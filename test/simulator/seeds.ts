@@ -83,10 +83,11 @@ export const regressions: readonly Regression[] = [
   {
     seed: 8_100_170,
     durationMs: 4000,
-    why: "a disk without room for two catalogs has room for one that is not packed",
+    why: "a disk without room for two catalogs has room for one that has grown",
   },
   { seed: 8_100_388, durationMs: 4000, why: "a disk that does not tell its room ends no node as a bug" },
   { seed: 8_201_223, durationMs: 4000, why: "a read among five voters that are 200 ms apart is waited for" },
   { seed: 8_315_742, durationMs: 4000, why: "a node that ends on a disk that is still crowded is started again" },
   { seed: 8_317_529, durationMs: 4000, why: "the last copy counts again where only its header has rotted" },
+  { seed: 8_463_566, durationMs: 4000, why: "a newer catalog that is larger than its room ends no node" },
 ];

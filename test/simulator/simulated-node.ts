@@ -152,6 +152,8 @@ export class SimulatedNode {
           newMetrics: createMetrics,
           level: this.#level,
           tuning: plan.tuning,
+          // As in real groups, a buffer is small beside a catalog that outgrows its disk.
+          storage: { installWriteBufferBytes: 4 << 10 },
           keeping: plan.keeping,
           recentBytes: plan.recentBytes,
           segments: () => plan.segments,

@@ -82,16 +82,20 @@ test("full disk: a start without space fails, and takes neither log nor catalog 
   });
 });
 
-test("full disk: an installation that runs out of space leaves the former catalog", { skip }, async () => {
+test("full disk: an installation that runs out of space leaves the former catalog, and a node that can write", {
+  skip,
+}, async () => {
   const { path } = await smallDisk(4);
-  await withStores(path, async ({ installCatalog }) => {
+  await withStores(path, async ({ installCatalog, log }) => {
     const installer = await installCatalog();
     const fill = async () => {
       for (let at = 0; at < 3000; at += 1) {
         await installer.write([{ key: Buffer.from(`k${at}`), value: Buffer.from(data) }]);
       }
     };
-    await assert.rejects(fill(), { code: "storage-failed" });
+    await assert.rejects(fill(), { code: "not-enough-space" });
+    await installer.cancel();
+    await log.persist({ hardState: undefined, append: [entry(2, 1)] });
   });
   await withStores(path, async ({ catalog }) => {
     assert.equal(catalog?.get(Buffer.from("k1")), undefined);

@@ -603,6 +603,11 @@ export const mutants: readonly Mutant[] = [
         from: "else if (current !== undefined) await requireRoom(place, hardState.state.catalogGeneration, fetching);",
         to: "",
       },
+      {
+        file: "storage/catalog-installer.ts",
+        from: "await requireFree(place, batchBytes + spareBytesFor(catalogBytes, place.tuning));",
+        to: "",
+      },
     ],
   },
   {
