@@ -62,17 +62,19 @@ export async function installGeneration(
   };
 }
 
-/** LevelDB writes its buffer a second time as a table, and the log and the hard state need room meanwhile. */
+/** LevelDB merges four buffers at once into new tables, also after the last write, and the log needs room meanwhile. */
 function spareBytesFor(catalogBytes: number, { installWriteBufferBytes }: StorageTuning): number {
-  return 1.5 * Math.min(catalogBytes, installWriteBufferBytes);
+  return 1.25 * Math.min(catalogBytes, 4 * installWriteBufferBytes);
 }
 
 /** Asked before each write, since one that finds the disk full ends the node, and would do so again after each start. */
 async function requireFree({ disk, layout }: Place, neededBytes: number): Promise<void> {
   const { freeBytes } = await disk.room(layout.root).catch((error: unknown) => unmeasured(layout.root, error));
   if (freeBytes >= neededBytes) return;
+  const lacks =
+    freeBytes === 0 ? "no room or too few inodes are free" : `${Math.floor(freeBytes / 2 ** 20)} MiB are free`;
   throw new DepositoError(
     "not-enough-space",
-    `${layout.root}: another catalog needs more room than the ${Math.ceil(freeBytes / 2 ** 20)} MiB that are left: make room, and it is made again`,
+    `${layout.root}: writing the metadata needs at least ${Math.ceil(neededBytes / 2 ** 20)} MiB beside what is written of it, and ${lacks}: make room for the next attempt`,
   );
 }

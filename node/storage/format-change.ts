@@ -20,7 +20,7 @@ export interface FormatChangeOptions {
 /**
  * The catalog in the present format. One of the first release is written anew beside the one that is there, which stays until the new one
  * is durable: a node that ends meanwhile begins again.
- * @throws {DepositoError} `catalog-damaged`; `not-enough-space`, before anything is written; `storage-failed`
+ * @throws {DepositoError} `catalog-damaged`; `not-enough-space` or `storage-unreadable`, for the room; `storage-failed`
  */
 export async function inPresentFormat(options: FormatChangeOptions): Promise<CatalogStore> {
   const { catalog, installCatalog, logger, onProgress } = options;

@@ -104,7 +104,7 @@ async function requireRoom(place: Place, generation: number, { what, next }: Rea
   const [needed, free] = [catalogBytes, freeBytes].map((bytes) => Math.ceil(bytes / 2 ** 20));
   throw new DepositoError(
     "not-enough-space",
-    `${layout.root}: ${what}, which takes up to ${needed} MiB beside what is there, and ${free} MiB are free: ${next}`,
+    `${layout.root}: ${what}, which takes up to ${needed} MiB beside what is there and some room to work in, and ${free} MiB are free: ${next}`,
   );
 }
 

@@ -151,6 +151,7 @@ export interface CatalogSnapshot extends CatalogReader {
 }
 
 export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
+  /** @throws {DepositoError} `not-enough-space` before the disk is full; `storage-unreadable` where it does not tell its room */
   write(writes: readonly Write[]): Promise<void>;
   /**
    * Syncs, switches, removes the former catalog. `atTerm` becomes this node's term if that is earlier: leaders of earlier terms may have

@@ -153,7 +153,7 @@ export class SimulatedNode {
           level: this.#level,
           tuning: plan.tuning,
           // As in real groups, a buffer is small beside a catalog that outgrows its disk.
-          storage: { installWriteBufferBytes: 4 << 10 },
+          storage: { installWriteBufferBytes: 2 << 10 },
           keeping: plan.keeping,
           recentBytes: plan.recentBytes,
           segments: () => plan.segments,

@@ -118,6 +118,22 @@ test("full disk: another catalog is not begun where it has no room beside the pr
   });
 });
 
+test("full disk: another catalog leaves the room that LevelDB needs to merge its tables afterwards", async () => {
+  const path = await temporaryDirectory();
+  const disk = spyDisk();
+  await withStores({ path, disk, tuning: { installWriteBufferBytes: 1 << 20 } }, async ({ installCatalog }) => {
+    const installer = await installCatalog();
+    const write = (at: number) => installer.write([{ key: Buffer.of(at), value: Buffer.alloc((1 << 20) - 1) }]);
+    for (let at = 0; at < 6; at += 1) await write(at);
+    disk.room = async () => ({ freeBytes: 6 << 20, totalBytes: 1 << 30 });
+    await write(6);
+    disk.room = async () => ({ freeBytes: 4 << 20, totalBytes: 1 << 30 });
+    await assert.rejects(write(7), { code: "not-enough-space", message: /at least 6 MiB .* and 4 MiB are free/ });
+    disk.room = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
+    await assert.rejects(write(7), /no room or too few inodes/);
+  });
+});
+
 test("full disk: a catalog that is given up makes room at the next start, which has the log and all promises", async () => {
   const path = await temporaryDirectory();
   const catalogs = async () => (await readdir(path)).filter((name) => name.startsWith("catalog"));
