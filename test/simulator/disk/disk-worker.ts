@@ -144,15 +144,11 @@ class Worker {
     const history = this.#history;
     const turn = history.lastIndex + Math.floor(this.#random() * 5);
     const at = position(turn + 1, this.#term);
-    const installer = await this.#stores.installCatalog().catch((error: unknown) => {
-      // Refused before anything is written: the catalog and the log stay as they are.
-      if (!hasCode(error, "not-enough-space")) throw error;
-      return undefined;
-    });
+    const installer = await this.#stores.installCatalog().catch(unlessNoRoom);
     if (installer === undefined) return;
     const rows = [...rowsAfter(turn)].map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) }));
-    await installer.write([...rows, appliedRow(at)]);
-    if (this.#random() < 0.2) return installer.cancel();
+    const fits = await installer.write([...rows, appliedRow(at)]).then(() => true, unlessNoRoom);
+    if (!fits || this.#random() < 0.2) return installer.cancel();
     history.turns.push(turn);
     const step = { type: "replace", index: turn + 1 } as const;
     history.logUnderWay ??= step;
@@ -167,6 +163,12 @@ class Worker {
   #between(low: number, high: number): number {
     return low + Math.floor(this.#random() * (high - low + 1));
   }
+}
+
+/** A refusal for lack of room leaves the catalog and the log as they are. */
+function unlessNoRoom(error: unknown): undefined {
+  if (!hasCode(error, "not-enough-space")) throw error;
+  return undefined;
 }
 
 async function storeBlobs({ random, history }: DiskWorkOptions, store: BlobStoreOnDisk): Promise<never> {
