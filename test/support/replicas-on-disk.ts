@@ -50,7 +50,24 @@ export interface ReplicaOnDisk extends PlacedReplica {
 }
 
 /** Where each visible replica of a node lies. Those that go away meanwhile are left out. */
-export async function placesIn(dataDir: string): Promise<readonly PlacedReplica[]> {
+export function placesIn(dataDir: string): Promise<readonly PlacedReplica[]> {
+  return betweenRewrites(dataDir, () => placesNow(dataDir));
+}
+
+/**
+ * Looks again until no segment has gone meanwhile: its replicas would be missed, and removed ones would be back, as the index forgets
+ * them with their segment. A node rewrites its last segment after each start.
+ */
+async function betweenRewrites<T>(dataDir: string, look: () => Promise<T>): Promise<T> {
+  for (;;) {
+    const before = await segmentsIn(dataDir);
+    const seen = await look();
+    const after = new Set(await segmentsIn(dataDir));
+    if (before.every((path) => after.has(path))) return seen;
+  }
+}
+
+async function placesNow(dataDir: string): Promise<readonly PlacedReplica[]> {
   const paths = await filesBelow(layoutOf(dataDir).blobs);
   const placed = paths.map(async (path) => {
     const file = await unlessGone(stat(path));
@@ -121,13 +138,15 @@ export async function whereBytesLie(dataDir: string, sha256: string): Promise<Re
 }
 
 /** Every visible replica of a node, read whole. Those without a header, or that go away meanwhile, are left out. */
-export async function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
-  const replicas: ReplicaOnDisk[] = [];
-  for (const placed of await placesIn(dataDir)) {
-    const replica = await readReplica(placed);
-    if (replica !== undefined) replicas.push(replica);
-  }
-  return replicas;
+export function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
+  return betweenRewrites(dataDir, async () => {
+    const replicas: ReplicaOnDisk[] = [];
+    for (const placed of await placesNow(dataDir)) {
+      const replica = await readReplica(placed);
+      if (replica !== undefined) replicas.push(replica);
+    }
+    return replicas;
+  });
 }
 
 /** One replica, read whole; undefined when it is gone, or has no header. */

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, renameSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { layoutOf } from "../../node/storage/layout.ts";
+import type { StoredBlob } from "../../node/storage/types.ts";
+import { placesIn, ReplicasPutThere, replicasIn } from "./replicas-on-disk.ts";
+import { sha256Of } from "./sha256.ts";
+
+const replicas = 5;
+
+for (const look of [placesIn, replicasIn])
+  test(`Replicas on a disk: ${look.name} misses none, whenever their segment is rewritten meanwhile`, async (t) => {
+    const dataDir = mkdtempSync(join(tmpdir(), "replicas-on-disk-"));
+    t.after(() => rmSync(dataDir, { recursive: true }));
+    const segment = new ReplicasPutThere(dataDir);
+    for (let staged = 1; staged <= replicas; staged++) {
+      const bytes = Buffer.from(`replica ${staged}`);
+      segment.put(
+        { blobId: randomUUID(), sha256: sha256Of(bytes), sizeBytes: bytes.length, staged } as StoredBlob,
+        bytes,
+      );
+    }
+    segment.end();
+    const pathOf = (number: number) => join(layoutOf(dataDir).segments, String(number).padStart(8, "0"));
+
+    // The rewrite comes later each time, until the look is over before it.
+    for (let number = 1, isOver = false; !isOver; number++) {
+      const turns = Math.floor(1.3 ** number);
+      const looking = look(dataDir).finally(() => {
+        isOver = true;
+      });
+      for (let turn = 0; turn < turns; turn++) await nextTurn();
+      const wasOver: boolean = isOver;
+      renameSync(pathOf(number), pathOf(number + 1));
+      assert.equal((await looking).length, replicas, `after ${turns} turns`);
+      isOver = wasOver;
+    }
+  });
