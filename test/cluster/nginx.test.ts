@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -36,12 +36,13 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
     await ended;
   });
   const url = `http://127.0.0.1:${api}`;
-  await cluster.eventually("nginx listens", () =>
-    request(`${url}/livez`).then(
+  await cluster.eventually("nginx listens", () => {
+    assert.equal(nginx.exitCode, null, "nginx has ended");
+    return request(`${url}/livez`).then(
       () => true,
       () => undefined,
-    ),
-  );
+    );
+  });
   const { credentials } = await cluster.registerClient();
   const client = new DepositoClient({ endpoints: [url], ...credentials });
   const authorization = basic(credentials.clientId, credentials.secret);
@@ -110,7 +111,9 @@ function configuration(ports: readonly (readonly [from: number, to: number])[]):
   const servers = ports.map(
     ([from, to]) => `server { listen 127.0.0.1:${from}; ${location.replace("127.0.0.1:4001", `127.0.0.1:${to}`)} }`,
   );
-  return `daemon off; master_process off; pid nginx.pid;
+  // Started by root, it looks up the user that it was built for, which this machine need not have.
+  const user = process.getuid?.() === 0 ? `user root ${execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()};` : "";
+  return `daemon off; master_process off; pid nginx.pid; ${user}
 events { }
 http {
   sendfile on; tcp_nopush on; types_hash_max_size 2048; default_type application/octet-stream; gzip on; access_log off;
