@@ -102,7 +102,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   const fresh = await startGroup(t, 1);
   await t.test("the drill brings every byte, name and type into a fresh group", async () => {
     const env = environmentOf({ drill: fresh, backup });
-    await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
+    await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata")], {
       env,
       timeout: 5 * hangsMs,
     });
@@ -113,7 +113,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     for (const { id } of live.cluster.members) await operate(live, "restore", id, "--from", metadata);
     for (const member of live.cluster.members) member.start();
     await live.cluster.waitReady();
-    await shell(live, ["-c", commandsThatBegin("rclone copy --metadata --fast-list --ignore-times")]);
+    await shell(live, ["-c", commandsThatBegin("rclone copy --ignore-times")]);
     assert.deepEqual(await filesOf(live), safe);
     assert.deepEqual(await countsOf(live), counts);
     await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
