@@ -19,6 +19,7 @@ import { temporaryFolder } from "../support/serve.ts";
 const run = promisify(execFile);
 const page = readFileSync(fileURLToPath(new URL("../../docs/operations.md", import.meta.url)), "utf8");
 const section = page.slice(page.indexOf("\n## Back up the files\n"));
+const storageClass = /^storage_class = (.+)$/m.exec(section)?.[1] ?? "";
 
 /** Odd names; the second and the third have files of one size. */
 const names = [
@@ -102,7 +103,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   const fresh = await startGroup(t, 1);
   await t.test("the drill brings every byte, name and type into a fresh group", async () => {
     const env = environmentOf({ drill: fresh, backup });
-    await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata")], {
+    await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
       env,
       timeout: 5 * hangsMs,
     });
@@ -113,7 +114,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     for (const { id } of live.cluster.members) await operate(live, "restore", id, "--from", metadata);
     for (const member of live.cluster.members) member.start();
     await live.cluster.waitReady();
-    await shell(live, ["-c", commandsThatBegin("rclone copy --ignore-times")]);
+    await shell(live, ["-c", commandsThatBegin("rclone copy --metadata --fast-list --ignore-times")]);
     assert.deepEqual(await filesOf(live), safe);
     assert.deepEqual(await countsOf(live), counts);
     await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
@@ -151,7 +152,8 @@ function environmentOf(groups: Readonly<Record<string, Group>>): NodeJS.ProcessE
   const { AWS_CA_BUNDLE: _, AWS_PROFILE: __, ...inherited } = process.env;
   const settings = Object.entries(groups).flatMap(([name, { client, endpoint }]) => {
     const { clientId, secret } = client.credentials;
-    const own = { type: "s3", provider: "Other", endpoint, access_key_id: clientId, secret_access_key: secret };
+    const keys = { access_key_id: clientId, secret_access_key: secret };
+    const own = { type: "s3", provider: "Other", endpoint, storage_class: storageClass, ...keys };
     return Object.entries(own).map(([key, value]) => [`RCLONE_CONFIG_${name}_${key}`.toUpperCase(), value]);
   });
   const direct = { no_proxy: "127.0.0.1", NO_PROXY: "127.0.0.1", RCLONE_CONFIG: "/dev/null" };
