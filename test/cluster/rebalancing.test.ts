@@ -69,8 +69,10 @@ test("Cluster: replicas move to a node that was added, while no file is short, n
   const deposited = new Set(digests.values());
   const onDisk = async () =>
     [...(await cluster.allReplicasOnDisk()).values()].flat().filter(({ sha256 }) => deposited.has(sha256));
-  await cluster.eventually("nothing is left of what was moved", async () =>
-    (await onDisk()).length === files * replicas ? true : undefined,
-  );
-  assert.ok((await onDisk()).every(({ intact }) => intact));
+  // Moves may go on, and a second look might meet a replica while it is written.
+  const left = await cluster.eventually("nothing is left of what was moved", async () => {
+    const all = await onDisk();
+    return all.length === files * replicas ? all : undefined;
+  });
+  assert.ok(left.every(({ intact }) => intact));
 });

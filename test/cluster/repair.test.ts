@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { request } from "undici";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
@@ -78,11 +79,17 @@ test("Repair: what a node had that is silent beyond the grace is made elsewhere,
 
   cluster.node("n4").start();
   await cluster.waitReady();
-  const blobs = async () =>
-    [...(await cluster.allReplicasOnDisk()).values()].reduce((sum, some) => sum + some.length, 0);
-  await cluster.eventually("the surplus is gone from the disks", async () =>
-    (await blobs()) === files * replicas ? true : undefined,
-  );
-  for (const { name, placement } of await recordsAt(client, "n4"))
-    assert.equal((await cluster.replicasOnDisk(digests.get(name) ?? "")).length, placement.length, name);
+  // Records and disks are compared in one look: a node that is starved for the grace has its replicas made elsewhere, too.
+  let surplus: readonly string[] = [];
+  const isSettled = async () => {
+    const records = await recordsAt(client, "n4");
+    const recorded = records.flatMap(({ sha256, placement }) => placement.map(({ node }) => `${sha256} on ${node}`));
+    const onDisks = [...(await cluster.allReplicasOnDisk())].flatMap(([node, some]) =>
+      some.map(({ sha256, intact }) => `${sha256} on ${node}${intact ? "" : ", damaged"}`),
+    );
+    surplus = onDisks.filter((replica) => !recorded.includes(replica));
+    const isWhole = records.every(({ placement }) => placement.length === replicas);
+    return (isWhole && isDeepStrictEqual(onDisks.toSorted(), recorded.toSorted())) || undefined;
+  };
+  await cluster.eventually("the disks have just what the records say", isSettled, () => surplus.join(", "));
 });
