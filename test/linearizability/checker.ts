@@ -152,15 +152,16 @@ class Search<Operation, Result> {
   }
 
   /**
-   * Places every known operation that may come next, fits, and changes nothing: whatever order is found with it later is
-   * also one with it here, so there is nothing to come back for.
+   * Places every known operation that may come next, fits, and changes nothing wherever it fits: whatever order is found with it
+   * later is also one with it here, so there is nothing to come back for. One that changes nothing only here may be needed later.
    */
   #placeUndisputed(state: State): number[] {
     const placed: number[] = [];
     for (;;) {
       const at = this.#nexts().known.find((next) => {
-        const after = this.#fit(next, state);
-        return after !== undefined && after.state === state;
+        const { outcome } = this.#operation(next);
+        const isNoChange = outcome !== undefined && this.#model.provesNoChange(outcome.result);
+        return isNoChange && this.#fit(next, state) !== undefined;
       });
       if (at === undefined) return placed;
       this.#place(at);

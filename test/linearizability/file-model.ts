@@ -21,6 +21,7 @@ export const fileModel: Model<FileOperation, FileResult> = {
   perform,
   sameResult,
   isLook: ({ type }) => type === "retrieve",
+  provesNoChange: (result) => (result.type === "deposited" ? result.how === "unchanged" : result.type !== "deleted"),
 };
 
 function perform(state: State, operation: FileOperation): { readonly state: State; readonly result: FileResult } {

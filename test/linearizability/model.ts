@@ -7,4 +7,6 @@ export interface Model<Operation, Result> {
   sameResult(one: Result, other: Result): boolean;
   /** Whether an operation never changes anything. */
   isLook(operation: Operation): boolean;
+  /** Whether an operation with this result has changed nothing, in whichever state it was performed. */
+  provesNoChange(result: Result): boolean;
 }

@@ -22,6 +22,7 @@ export const publicModel: Model<PublicOperation, PublicResult> = {
   perform,
   sameResult: (one, other) => one === other,
   isLook: ({ type }) => type === "look",
+  provesNoChange: (result) => result !== "done",
 };
 
 function perform(state: State, operation: PublicOperation): { readonly state: State; readonly result: PublicResult } {

@@ -90,4 +90,5 @@ export const regressions: readonly Regression[] = [
   { seed: 8_315_742, durationMs: 4000, why: "a node that ends on a disk that is still crowded is started again" },
   { seed: 8_317_529, durationMs: 4000, why: "the last copy counts again where only its header has rotted" },
   { seed: 8_463_566, durationMs: 4000, why: "a newer catalog that is larger than its room ends no node" },
+  { seed: 8_514_856, durationMs: 4000, why: "a withdrawal may undo a publication whose answer was lost" },
 ];
