@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { checkHistory, type Invocation } from "./checker.ts";
+import { fitsSomeOrder } from "./every-order.ts";
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
 import type { State } from "./model.ts";
 
@@ -216,17 +217,6 @@ test("Checker: every history of a correct file is accepted, also with lost respo
   );
 });
 
-/** Tries every order: slow, and so simple that it is right. */
-function isLinearizable(history: readonly Invocation[], state: State): boolean {
-  if (history.every(({ outcome }) => outcome === undefined)) return true;
-  return history.some((next, index) => {
-    if (history.some(({ outcome }) => outcome !== undefined && outcome.returnedAt < next.calledAt)) return false;
-    const performed = fileModel.perform(state, next.operation);
-    const fits = next.outcome === undefined || JSON.stringify(next.outcome.result) === JSON.stringify(performed.result);
-    return fits && isLinearizable(history.toSpliced(index, 1), performed.state);
-  });
-}
-
 test("Checker: on small histories with false results it says what trying every order says", () => {
   const results: fc.Arbitrary<FileResult> = fc.constantFrom<FileResult>(
     created,
@@ -245,7 +235,7 @@ test("Checker: on small histories with false results it says what trying every o
           ? { ...invocation, outcome: { ...invocation.outcome, result } }
           : invocation,
       );
-      const expected = isLinearizable(history, undefined) ? "linearizable" : "violation";
+      const expected = fitsSomeOrder(fileModel, history) ? "linearizable" : "violation";
       verdicts[expected]++;
       assert.equal(checkHistory(history).type, expected);
     }),

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { checkHistoryOf, type Invocation } from "../linearizability/checker.ts";
-import type { State } from "../linearizability/model.ts";
+import { fitsSomeOrder } from "../linearizability/every-order.ts";
 import { type PublicOperation, type PublicResult, publicModel } from "./public-model.ts";
 
 type Call = Invocation<PublicOperation, PublicResult>;
@@ -14,16 +14,6 @@ const look: PublicOperation = { type: "look", name: "show" };
 
 function call(calledAt: number, returnedAt: number, operation: PublicOperation, result?: PublicResult): Call {
   return { process: "p", name: "public names", operation, calledAt, outcome: result && { returnedAt, result } };
-}
-
-function isPossible(history: readonly Call[], state: State): boolean {
-  if (history.every(({ outcome }) => outcome === undefined)) return true;
-  return history.some((next, index) => {
-    if (history.some(({ outcome }) => outcome !== undefined && outcome.returnedAt < next.calledAt)) return false;
-    const performed = publicModel.perform(state, next.operation);
-    const fits = next.outcome === undefined || next.outcome.result === performed.result;
-    return fits && isPossible(history.toSpliced(index, 1), performed.state);
-  });
 }
 
 test("Public names: a withdrawal that would change nothing at first may undo a publication that comes late", () => {
@@ -46,7 +36,7 @@ test("Public names: on small histories the checker says what trying every order 
   fc.assert(
     fc.property(fc.array(step, { minLength: 3, maxLength: 7 }), (steps) => {
       const history = steps.map(([at, lasts, [operation, result]]) => call(at, at + lasts, operation, result));
-      const expected = isPossible(history, undefined) ? "linearizable" : "violation";
+      const expected = fitsSomeOrder(publicModel, history) ? "linearizable" : "violation";
       verdicts[expected]++;
       assert.equal(checkHistoryOf(publicModel, history).type, expected);
     }),
