@@ -1,12 +1,12 @@
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
-import { listensAt, portSettings, reachedAt } from "./addresses.ts";
+import { listensAt, portSettings, reachedAt, uselessAddresses } from "./addresses.ts";
 import { addressText } from "./base/addresses.ts";
 import { DepositoError } from "./base/errors.ts";
 import { type NodeId, parseNodeId } from "./base/ids.ts";
 import { defaultMinFreeBytes } from "./base/settings.ts";
-import { encryptionModes } from "./peers/encryption.ts";
+import { encryptionModes, isLoopback } from "./peers/encryption.ts";
 import { readJsonFile } from "./settings-file.ts";
 
 /** The validated configuration file, with every default filled in; each `dataDir` is absolute. */
@@ -183,6 +183,28 @@ export function readConfig(
   const auditLog = data.auditLog && resolve(folder, data.auditLog);
   const tls = data.tls && { certificate: resolve(folder, data.tls.certificate), key: resolve(folder, data.tls.key) };
   return { config: { ...data, nodes, auditLog, tls } };
+}
+
+/**
+ * The warning for a node that lets other machines register clients; undefined if it does not. The advertised address
+ * counts too, because a node that listens on loopback may be behind a proxy. Host names other than `localhost` are not
+ * resolved, and count as reachable.
+ */
+export function openRegistrationWarning(
+  { registration }: Pick<Config, "registration">,
+  { api }: Pick<NodeConfig, "api">,
+): string | undefined {
+  const exposed = [reachedAt(api), listensAt(api)].find(({ host }) => !isLoopback(host));
+  if (registration !== "open" || exposed === undefined) return undefined;
+  return (
+    `registration is open: anyone who can reach ${addressText(exposed)} can create a client, and store, publish and ` +
+    `lock files. Set "registration": "admin" in the configuration`
+  );
+}
+
+/** What a node logs at its start about settings that are valid but probably unintended. */
+export function startWarnings(config: Config, own: NodeConfig): readonly string[] {
+  return [...uselessAddresses(own), openRegistrationWarning(config, own)].filter((text) => text !== undefined);
 }
 
 function withOverrides(parsed: unknown, environment: NodeJS.ProcessEnv): unknown {

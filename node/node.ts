@@ -6,7 +6,7 @@
  * Everything is released in the opposite order.
  */
 
-import { listensAt, reachedAt, uselessAddresses } from "./addresses.ts";
+import { listensAt, reachedAt } from "./addresses.ts";
 import { aborted } from "./base/aborting.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
@@ -16,6 +16,7 @@ import { begin, identityOf, selfOf } from "./begin.ts";
 import { readMeta } from "./catalog/apply.ts";
 import { readLevel } from "./catalog/tables.ts";
 import { CertificateWatch } from "./certificate-watch.ts";
+import { startWarnings } from "./config.ts";
 import { BackupSource } from "./consensus/backup-source.ts";
 import type { Successor } from "./consensus/catalog-fetch.ts";
 import { MemberDirectory } from "./consensus/member-directory.ts";
@@ -138,7 +139,7 @@ async function runNode(options: NodeOptions, between: BetweenRuns): Promise<void
     isDamaged: false,
     isForeign: false,
   };
-  for (const advice of uselessAddresses(own)) options.logger.warn(advice);
+  for (const warning of startWarnings(options.config, own)) options.logger.warn(warning);
   const metrics = options.environment.newMetrics();
   showCertificate(metrics, between.certificate);
   const clients = new ClientTraffic(options.environment.clock);

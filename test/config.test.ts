@@ -5,7 +5,7 @@ import { after, describe, test } from "node:test";
 import express from "express";
 import { listensAt, reachedAt, uselessAddresses } from "../node/addresses.ts";
 import { hasCode } from "../node/base/errors.ts";
-import { loadConfig } from "../node/config.ts";
+import { loadConfig, startWarnings } from "../node/config.ts";
 import { temporaryFolder } from "./support/serve.ts";
 
 const folder = temporaryFolder({ after });
@@ -227,6 +227,23 @@ describe("configuration", () => {
       assert.ok(own !== undefined);
       assert.deepEqual(listensAt(own.api), api);
       assert.match(uselessAddresses(own).join(), /others are told to find api at .*: write this machine's name/);
+    }
+  });
+
+  test("a node warns of open registration unless only its own machine can reach the API", () => {
+    const warningsOf = (api: object, settings: object = {}): string => {
+      const config = load({ ...valid, ...settings, nodes: [{ ...valid.nodes[0], api: { port: 4001, ...api } }] });
+      return config.nodes.flatMap((own) => startWarnings(config, own)).join();
+    };
+    for (const host of ["127.0.0.1", "127.8.0.1", "::1", "localhost"]) assert.equal(warningsOf({ host }), "");
+    const exposed = [
+      ...["10.0.0.1", "0.0.0.0", "::", "n1.example", "127.example"].map((host) => ({ host })),
+      { host: "127.0.0.1", listen: { host: "0.0.0.0" } },
+      { host: "proxy.example", listen: { host: "127.0.0.1" } },
+    ];
+    for (const api of exposed) {
+      assert.match(warningsOf(api), /registration is open.*"registration": "admin"/);
+      assert.doesNotMatch(warningsOf(api, { registration: "admin" }), /registration/);
     }
   });
 

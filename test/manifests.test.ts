@@ -20,6 +20,11 @@ test("Kubernetes: the nodes take the configuration of the manifests without a re
   );
 });
 
+test("Kubernetes: only operators register clients", () => {
+  const { registration } = JSON.parse(text("cluster-config/kubernetes/cluster.json", root)) as Record<string, unknown>;
+  assert.equal(registration, "admin");
+});
+
 test("Images: the manifests and the Dockerfile name this release", () => {
   const named = [text("Dockerfile", root), text("cluster-config/kubernetes/kustomization.yaml", root)];
   assert.deepEqual(

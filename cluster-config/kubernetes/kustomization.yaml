@@ -1,6 +1,7 @@
 # Three nodes on three machines. First make secrets.env beside this file:
 #   (umask 077; printf 'DEPOSITO_SECRET=%s\nDEPOSITO_ADMIN_TOKEN=%s\n' "$(openssl rand -hex 32)" "$(openssl rand -hex 32)" > secrets.env)
 #   kubectl apply -k .
+# Registering a client needs DEPOSITO_ADMIN_TOKEN from that file.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

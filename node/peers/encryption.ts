@@ -109,7 +109,7 @@ function presharedKey(secret: string) {
 
 /** Whether only this machine is meant. */
 export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^(::ffff:)?127\./.test(host);
+  return host === "localhost" || host === "::1" || /^(::ffff:)?127(\.\d+){1,3}$/.test(host);
 }
 
 /** No certificate is trusted: only the key counts. */
