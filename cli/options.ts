@@ -1,12 +1,13 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ByteRange } from "../client/index.ts";
 import { parseSize } from "./format.ts";
+import { type OptionRules, withOptionRules } from "./option-rules.ts";
 
 /** The heading in the help under which the options stand that are the same everywhere. */
 export const commonHeading = "Common options:";
 
-/** Adds the options of every command that uses a cluster; see `CommonOptions`. */
-export function withCommonOptions(command: Command): Command {
+/** Adds the options of every command that uses a cluster; see `CommonOptions`. `rules` are for the command's own options. */
+export function withCommonOptions(command: Command, rules: OptionRules = {}): Command {
   const options = [
     new Option("-p, --profile <name>", "another profile than the one in use"),
     new Option("-e, --endpoint <urls>", "other nodes, separated by commas"),
@@ -18,7 +19,15 @@ export function withCommonOptions(command: Command): Command {
     new Option("-q, --quiet", "no progress and no notes"),
   ];
   for (const option of options) command.addOption(option.helpGroup(commonHeading));
-  return command;
+  return withOptionRules(command, {
+    "--profile": "always",
+    "--endpoint": "always",
+    "--ca": "always",
+    "--patience": "always",
+    "--json": "always",
+    "--quiet": "always",
+    ...rules,
+  });
 }
 
 /** For nodes whose certificates come from an authority that is not known everywhere. */
@@ -35,9 +44,12 @@ export interface WaitOptions {
 
 /** `until` says what `--wait` waits for. */
 export function withWait(command: Command, until: string): Command {
-  return command
-    .option("--wait", until)
-    .option("--wait-limit <seconds>", "with --wait: end with 6 if it takes longer", wholeNumber(1, 31_536_000), 3600);
+  const limit = new Option("--wait-limit <seconds>", "like --wait, but exit with 6 if it takes longer")
+    .argParser(wholeNumber(1, 31_536_000))
+    .default(3600)
+    .implies({ wait: true });
+  command.option("--wait", until).addOption(limit);
+  return withOptionRules(command, { "--wait": "always", "--wait-limit": "always" });
 }
 
 /** The option of commands that read local folders. */
