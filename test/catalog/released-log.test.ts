@@ -4,7 +4,7 @@
  * Both are of the rows as that release wrote them.
  */
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
@@ -61,5 +61,16 @@ test("Level: so does a log of the second release, with attributes, hidden files,
         .digest("hex"),
       meta,
     );
+  }
+});
+
+test("Level: so does a log of the third release, with rules, versions, locks, public files and batches", () => {
+  const logs = logsOf(3);
+  assert.equal(logs.length, 100);
+  for (const { entries, digest, meta } of logs) {
+    const catalog = new TestCatalog({ ...founding(walkMembers), level: 3 }, []);
+    catalog.applyEntries(entries.map(entryOf));
+    assert.equal(digestHex(catalog.meta.digest), digest);
+    assert.equal(hash("sha256", catalog.get(metaKey) ?? ""), meta);
   }
 });
