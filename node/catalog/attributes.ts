@@ -1,17 +1,6 @@
 /** Attributes that a client stores with a file, besides its media type. */
 import { isDeepStrictEqual } from "node:util";
-import {
-  choiceOf,
-  decodeFields,
-  encodeFields,
-  type Fields,
-  fieldsOf,
-  listOf,
-  malformed,
-  textOf,
-  truthOf,
-  wholeOf,
-} from "./fields.ts";
+import { choiceOf, type Fields, fieldsOf, listOf, malformed, textOf, truthOf, wholeOf } from "./fields.ts";
 import { choice, rowOf, same } from "./layouts.ts";
 import { maxAttributeLength, maxFileParts } from "./limits.ts";
 import { OptionalFields } from "./optional-fields.ts";
@@ -113,16 +102,6 @@ export function attributeFields(attributes: FileAttributes): Fields {
 
 export function attributesOf(value: unknown): FileAttributes {
   return fileAttributes.readList(value);
-}
-
-/**
- * The same for a command. Refuses what every peer would refuse, because such a proposal would never be answered.
- * @throws {DepositoError} `invalid-request`
- */
-export function checkedAttributes(attributes: FileAttributes): Fields {
-  const written = attributeFields(attributes);
-  decodeFields(encodeFields(written), "invalid-request", "the file's attributes", attributesOf);
-  return written;
 }
 
 /** `former` with `changes`, without empty attributes; undefined if none are left. */

@@ -4,10 +4,11 @@
  * They come from peers, so decoding checks everything.
  */
 
-import { hasCode } from "../base/errors.ts";
+import { DepositoError, hasCode } from "../base/errors.ts";
 import { commandFields, commandOf, commandTypes } from "./command-layouts.ts";
 import { choiceOf, decodeFields, encodeFields, type Fields, idOf, logIndexOf } from "./fields.ts";
-import type { Proposal } from "./types.ts";
+import { maxProposalBytes } from "./limits.ts";
+import type { Command, Proposal } from "./types.ts";
 import { uuidToBytes } from "./uuid-bytes.ts";
 
 // Whether a node may be removed depends on which others take replicas: so a drain decides with. Behind another level not all can be read here.
@@ -28,11 +29,59 @@ const numberBytes: ReadonlyMap<number, number> = new Map([
 ]);
 
 /**
- * The bytes of a proposal; the same in every retry.
- * @throws {DepositoError} `invalid-request`, when a label or content type is too long or has an unpaired surrogate.
+ * The bytes of a proposal; the same in every retry. Commands carry outside input, and a committed entry that does not decode
+ * would stop every node. So the bytes are read back here, by the decoder that the nodes use.
+ * @throws {DepositoError} `invalid-request`, when a field or the whole is beyond the codec's limits.
  */
-export function encodeProposal({ id, basis, command }: Proposal): Uint8Array {
-  return encodeFields([uuidToBytes(id), basis, commandTypes.indexOf(command.type), ...commandFields(command)]);
+export function encodeProposal(proposal: Proposal): Uint8Array {
+  const fields = proposalFields(proposal);
+  const bytes = encodeFields(fields);
+  if (bytes.length > maxProposalBytes) throw tooLarge(bytes.length, maxProposalBytes);
+  requireDecodable(fields, bytes, proposalOf);
+  return bytes;
+}
+
+/** The bytes of a proposal whose command has passed `encodeProposal`, under another id or basis. */
+export function reencodeProposal(proposal: Proposal): Uint8Array {
+  return encodeFields(proposalFields(proposal));
+}
+
+/**
+ * The encoded size of a command that is to join a batch. It is checked by itself, so that it cannot fail the others.
+ * @throws {DepositoError} `invalid-request`, as `encodeProposal`
+ */
+export function checkedCommandBytes(command: Command, maxBytes: number): number {
+  const fields = commandFields(command);
+  const bytes = encodeFields(fields);
+  if (bytes.length > maxBytes) throw tooLarge(bytes.length, maxBytes);
+  requireDecodable(fields, bytes, (read) => commandOf(command.type, read));
+  return bytes.length;
+}
+
+function proposalFields({ id, basis, command }: Proposal): Fields {
+  return [uuidToBytes(id), basis, commandTypes.indexOf(command.type), ...commandFields(command)];
+}
+
+function requireDecodable(fields: Fields, bytes: Uint8Array, parse: (fields: Fields) => unknown): void {
+  // The encoder would silently replace an unpaired surrogate.
+  if (!isWellFormed(fields))
+    throw new DepositoError("invalid-request", "a text has an unpaired surrogate: send it as valid Unicode");
+  try {
+    decodeFields(bytes, "invalid-request", "a command", parse);
+  } catch (error) {
+    if (!hasCode(error, "invalid-request") || !(error.cause instanceof Error)) throw error;
+    throw new DepositoError("invalid-request", `this change cannot be stored: ${error.cause.message}`);
+  }
+}
+
+function isWellFormed(value: unknown): boolean {
+  if (typeof value === "string") return value.isWellFormed();
+  return !Array.isArray(value) || value.every(isWellFormed);
+}
+
+function tooLarge(sizeBytes: number, maxBytes: number): DepositoError {
+  const limit = `this change takes ${sizeBytes} bytes, and the limit is ${maxBytes}`;
+  return new DepositoError("invalid-request", `${limit}: send fewer or shorter conditions and metadata`);
 }
 
 /** @throws {DepositoError} `invalid-request`, when the bytes are not exactly one proposal. */

@@ -1,8 +1,7 @@
-import { DepositoError } from "../base/errors.ts";
 import type { BlobId, ClientId, Sha256 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { rights } from "./access-keys.ts";
-import { attributesOf, checkedAttributes, type FileAttributes, fileAttributes } from "./attributes.ts";
+import { attributeFields, attributesOf, type FileAttributes, fileAttributes } from "./attributes.ts";
 import {
   choiceOf,
   distinctOf,
@@ -57,10 +56,7 @@ type CommandLayout<C> = {
   readonly fields: Layout<Omit<C, "type" | keyof Extras<C>>>;
 } & (keyof Extras<C> extends never ? { readonly extras?: object } : { readonly extras: Definitions<Extras<C>> });
 
-const text = (maxLength: number): Field<string> => ({
-  write: (value) => checkedText(value, maxLength),
-  read: (value) => textOf(value, maxLength),
-});
+const text = (maxLength: number): Field<string> => same((value) => textOf(value, maxLength));
 const replicaCount = same(replicaCountOf);
 const at: Field<number> = { write: checkedAt, read: whole.read };
 const life = logIndex;
@@ -111,7 +107,7 @@ const report: Field<ReplicaReport> = {
 const mark = { write: (value: true) => value, read: markOf } as const;
 const attributes = {
   level: (value: FileAttributes) => Math.max(2, fileAttributes.levelOf(value)),
-  write: checkedAttributes,
+  write: attributeFields,
   read: attributesOf,
 } as const;
 const completed = rowOf({ name, partsBytes: whole });
@@ -274,10 +270,7 @@ export const commandTypes = Object.keys(layouts) as Command["type"][];
 
 const codecs = new Map(commandTypes.map((type) => [type, codecOf(type, layouts[type] as CommandLayout<object>)]));
 
-/**
- * The fields of a command, without its type. @throws {DepositoError} `invalid-request`, for a text that every peer
- * would refuse
- */
+/** The fields of a command, without its type. */
 export function commandFields(command: Command): Fields {
   return codecs.get(command.type)?.write(command) ?? [];
 }
@@ -308,15 +301,8 @@ function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<obj
   };
 }
 
-// Checks before a command is proposed: every peer would refuse it too, and the proposal would never be answered.
-
-/** @throws {DepositoError} `invalid-request` */
-export function checkedText(text: string, maxLength: number): string {
-  if (text.length <= maxLength && text.isWellFormed()) return text;
-  throw new DepositoError("invalid-request", `a text has to be valid Unicode of at most ${maxLength} characters`);
-}
-
-export function checkedAt(at: number): number {
+/** A time comes from a clock, never from a request. */
+function checkedAt(at: number): number {
   invariant(Number.isSafeInteger(at) && at >= 0, () => `not milliseconds since 1970: ${at}`);
   return at;
 }

@@ -80,6 +80,11 @@ export function malformed(expected: string, value: unknown): Malformed {
   return new Malformed(`${expected} expected, not ${shown}`);
 }
 
+/** Names the field in the message of a `Malformed` error; any other error stays as it is. */
+export function inField(name: string, error: unknown): unknown {
+  return error instanceof Malformed ? new Malformed(`${name}: ${error.message}`) : error;
+}
+
 export function listOf(value: unknown): Fields {
   if (!Array.isArray(value)) throw malformed("a list", value);
   return value;

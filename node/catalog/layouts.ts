@@ -7,6 +7,7 @@ import {
   distinctOf,
   type Fields,
   fieldsOf,
+  inField,
   listOf,
   logIndexOf,
   nodeIdOf,
@@ -73,7 +74,11 @@ export function writeRow(row: readonly Column[], value: object): Fields {
 export function readRow(row: readonly Column[], list: Fields, into: Record<string, unknown>): object {
   for (let place = 0; place < row.length; place += 1) {
     const { key, read } = row[place] as Column;
-    into[key] = read(list[place]);
+    try {
+      into[key] = read(list[place]);
+    } catch (error) {
+      throw inField(key, error);
+    }
   }
   return into;
 }

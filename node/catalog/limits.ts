@@ -19,3 +19,5 @@ export const maxAttributeLength = 4096;
 export const maxFileParts = 10_000;
 /** The longest sealed secret of a client. */
 export const maxSealedSecretBytes = 256;
+/** The largest encoded proposal; well below what one frame between nodes may hold. */
+export const maxProposalBytes = 1 << 20;

@@ -2,8 +2,7 @@ import type { Chance } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type CommandId, type LogIndex, newCommandId } from "../base/ids.ts";
-import { invariant } from "../base/invariant.ts";
-import { encodeProposal } from "../catalog/codec.ts";
+import { encodeProposal, reencodeProposal } from "../catalog/codec.ts";
 import type { Command, Outcome } from "../catalog/types.ts";
 import type { QueueDepth } from "./queue-depth.ts";
 import type { Order } from "./types.ts";
@@ -77,7 +76,8 @@ export class Proposer {
 
   /**
    * @throws {DepositoError} `no-quorum` after the timeout: the command may still happen, or never; `too-many-requests`
-   *   when too much waits already: it never happens; `upload-aborted` when the request was given up before it was sent: likewise.
+   *   when too much waits already: it never happens; `upload-aborted` when the request was given up before it was sent: likewise;
+   *   `invalid-request` when the command is beyond the limits of the codec.
    */
   async propose({ asker = {}, ...command }: Order): Promise<Outcome> {
     const { id: given, hasLeft = () => false } = asker;
@@ -120,7 +120,7 @@ export class Proposer {
     if (outcome.type === "refused" && outcome.code === "expired") {
       // This node applies every entry in order and would have seen an earlier copy, so the command never happened.
       if (!pending.hasGivenId) pending.id = newCommandId(this.#options.chance);
-      pending.bytes = encodeProposal({ id: pending.id, basis: this.#options.applied(), command: pending.command });
+      pending.bytes = reencodeProposal({ id: pending.id, basis: this.#options.applied(), command: pending.command });
       this.#add(pending);
     } else {
       pending.resolve(outcome);
@@ -144,7 +144,6 @@ export class Proposer {
 
   #add(pending: Pending): void {
     const { bytes } = pending;
-    invariant(bytes.length <= maxSubmitBytes, () => `a ${pending.command.type} proposal of ${bytes.length} bytes`);
     this.#pending.set(pending.id, pending);
     this.#pendingBytes += bytes.length + overheadBytes;
     this.#gather(pending);

@@ -24,7 +24,8 @@ export interface Replication {
   /**
    * Orders a command, and returns its outcome once it is applied here. It counts once, however often it is sent to leaders.
    * @throws {DepositoError} `no-quorum` when no majority answered in time: the command may still happen, or never;
-   *   `too-many-requests` when too many wait already: it never happens; `upload-aborted` when the asker went away first: likewise.
+   *   `too-many-requests` when too many wait already: it never happens; `upload-aborted` when the asker went away first: likewise;
+   *   `invalid-request` when the command is beyond the limits of the codec.
    */
   propose(order: Order): Promise<Outcome>;
   /**

@@ -1,12 +1,14 @@
 import { DepositoError } from "../base/errors.ts";
 import type { Pace } from "../base/spare-time.ts";
 import { fileRange } from "../catalog/keys.ts";
+import { maxProposalBytes } from "../catalog/limits.ts";
 import { listedFile } from "../catalog/listed-file.ts";
 import { storingMembers } from "../catalog/members.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { ruleWork } from "../catalog/rule-work.ts";
 import {
   changedRules,
+  encodeRules,
   type FolderRules,
   markOfRules,
   type Rules,
@@ -26,6 +28,8 @@ import { parseCount } from "./replica-count.ts";
 
 /** So many folders of a client can have rules: each deposit looks through them. */
 const mostFolders = 1000;
+/** One command carries all rules of a client, besides a few fields of its own. */
+const maxRulesBytes = maxProposalBytes - 256;
 
 /** What a change of a folder's rules would bring about at once. */
 export interface RulesPlan {
@@ -77,13 +81,18 @@ function rulesAfter(options: DepotOptions, grant: Grant, folder: string, change:
   const members = options.replication.members();
   parseCount(change.replicas ?? undefined, members);
   parseCount(change.later?.replicas, members);
-  return notTooMany(changedRules(rulesOf(options, grant), folder, change));
+  const before = rulesOf(options, grant);
+  return withinLimits(changedRules(before, folder, change), before);
 }
 
-/** @throws {DepositoError} `limit-reached` */
-function notTooMany(all: readonly FolderRules[]): readonly FolderRules[] {
-  if (all.length <= mostFolders) return all;
-  throw new DepositoError("limit-reached", `${mostFolders} folders can have rules: remove those of some`);
+/** Rules that are too large already may shrink. @throws {DepositoError} `limit-reached` */
+function withinLimits(all: readonly FolderRules[], before: readonly FolderRules[]): readonly FolderRules[] {
+  if (all.length > mostFolders)
+    throw new DepositoError("limit-reached", `${mostFolders} folders can have rules: remove those of some`);
+  const sizeBytes = encodeRules(all).length;
+  if (sizeBytes <= maxRulesBytes || sizeBytes <= encodeRules(before).length) return all;
+  const limit = `the rules of all folders would take ${sizeBytes} bytes, and the limit is ${maxRulesBytes}`;
+  throw new DepositoError("limit-reached", `${limit}: remove some, or shorten lifecycle configurations`);
 }
 
 async function replaceRules(
@@ -95,7 +104,7 @@ async function replaceRules(
   const { clientId, provenBy } = grant;
   for (;;) {
     const standing = rulesOf(options, grant);
-    const rules = notTooMany(change(standing));
+    const rules = withinLimits(change(standing), standing);
     const command = { type: "replace-rules", clientId, seen: markOfRules(standing), rules, provenBy } as const;
     const outcome = await orderOnce(options.replication, command, asked);
     if (outcome.type !== "refused") return;

@@ -234,6 +234,48 @@ test("Codec: the door cannot propose what its peers would refuse", () => {
   assert.throws(() => encodeProposal(edit("x", 1.5)), { name: "InvariantError" });
 });
 
+test("Codec: whatever text a command has in whichever field, it is refused or read back as it was", () => {
+  const anyText = fc.constantFrom("", "a\ud800", "\udc00".repeat(100), "x".repeat(20_000), "x".repeat(1 << 20));
+  const verdicts = new Set<string>();
+  fc.assert(
+    fc.property(anyProposal, fc.nat(), anyText, (valid, pick, text) => {
+      const proposal = structuredClone(valid);
+      const places = textFieldsOf(proposal.command);
+      const [holder, key] = places[pick % places.length] ?? [];
+      if (holder === undefined || key === undefined) return;
+      holder[key] = text;
+      let bytes: Uint8Array;
+      try {
+        bytes = encodeProposal(proposal);
+      } catch (error) {
+        assert.ok(hasCode(error, "invalid-request"), `${key}: ${String(error).slice(0, 200)}`);
+        verdicts.add("refused");
+        return;
+      }
+      assert.equal(JSON.stringify(textsOf(decodeProposal(bytes))), JSON.stringify(textsOf(proposal)), key);
+      verdicts.add("accepted");
+    }),
+    { numRuns: 1000 },
+  );
+  assert.equal(verdicts.size, 2);
+});
+
+/** The fields whose text comes from a request, which excludes ids, digests and the tags of unions. */
+function textFieldsOf(value: unknown): readonly (readonly [Record<string, unknown>, string])[] {
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return [];
+  return Object.entries(value).flatMap(([key, field]) => {
+    if (typeof field !== "string") return textFieldsOf(field);
+    const isInternal = key === "type" || /^[0-9a-f-]{16,64}$/.test(field);
+    return isInternal ? [] : [[value as Record<string, unknown>, key] as const];
+  });
+}
+
+function textsOf({ command }: Proposal): readonly string[] {
+  return textFieldsOf(command)
+    .map(([holder, key]) => String(holder[key]))
+    .toSorted();
+}
+
 test("Codec: a fence is small on the wire", () => {
   const fence: Proposal = {
     id: id as CommandId,

@@ -4,6 +4,7 @@ import { hasCode } from "../../node/base/errors.ts";
 import { type NodeId, newClientId, newIncarnation } from "../../node/base/ids.ts";
 import { readClient } from "../../node/catalog/tables.ts";
 import { type MemberFacts, type Outcome } from "../../node/catalog/types.ts";
+import { ifMatch, remove } from "../catalog/fixture.ts";
 import { others, register, registerMany, rotate } from "./support/clients.ts";
 import { registerClient } from "./support/node-disk.ts";
 import { ReplicationGroup, type RunningNode } from "./support/replication-group.ts";
@@ -30,6 +31,17 @@ describe("replicated catalog: three nodes", () => {
       assert.equal(replicated.totals().files, 0);
     }
     assert.match(await (group.nodes[0] as RunningNode).metrics.metrics(), /deposito_log_sync_seconds_count [1-9]/);
+  });
+
+  test("a command that no node could decode is refused where it is proposed, on the leader too", async (t) => {
+    const group = await ReplicationGroup.start(t, 3);
+    const clientId = await register(group.nodes[0] as RunningNode);
+    for (const { replicated } of group.nodes)
+      for (const tags of [["x".repeat(20_000)], Array(1200).fill("x".repeat(1000))]) {
+        const removal = remove({ clientId, preconditions: ifMatch(...tags) });
+        await assert.rejects(replicated.propose(removal), { code: "invalid-request" });
+      }
+    for (const node of group.nodes) await register(node);
   });
 
   test("a node that has caught up is not ready before most of the others know it", async (t) => {

@@ -1,6 +1,7 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId, CommandId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { checkedCommandBytes } from "../../catalog/codec.ts";
 import { indexOfCommand } from "../../catalog/recent-commands.ts";
 import type { FileCommand, Outcome } from "../../catalog/types.ts";
 import type { Order, Replication } from "../../consensus/types.ts";
@@ -14,6 +15,7 @@ type FileOrder = FileCommand & Pick<Order, "asker">;
 
 interface Waiting extends PromiseWithResolvers<Outcome> {
   readonly order: FileOrder;
+  readonly sizeBytes: number;
 }
 
 type Batch = Extract<Order, { readonly type: "batch" }>;
@@ -23,8 +25,6 @@ const mostAttempts = 12;
 /** What one entry may have, well below what a proposal may. */
 const mostCommands = 256;
 const mostBytes = 512 * 1024;
-/** The estimated bytes of a command besides its texts. */
-const overheadBytes = 512;
 
 /**
  * Orders what requests for single files would order each by itself, together:
@@ -67,11 +67,12 @@ export class BatchOrders implements Together {
   }
 
   /** As `Replication.propose`. */
-  readonly propose = (order: FileOrder): Promise<Outcome> => {
-    const waiting = { order, ...Promise.withResolvers<Outcome>() };
+  readonly propose = async (order: FileOrder): Promise<Outcome> => {
+    const sizeBytes = checkedCommandBytes(order, mostBytes);
+    const waiting = { order, sizeBytes, ...Promise.withResolvers<Outcome>() };
     this.#waiting.push(waiting);
     this.#sendIfAllWait();
-    return waiting.promise;
+    return await waiting.promise;
   };
 
   #sendIfAllWait(): void {
@@ -145,9 +146,7 @@ function endOfBatch(waiting: readonly Waiting[], from: number): number {
   let bytes = 0;
   let end = from;
   for (; end < waiting.length && end - from < mostCommands; end++) {
-    const { name, preconditions, ...command } = (waiting[end] as Waiting).order;
-    const texts = [name, preconditions, "attributes" in command ? command.attributes : undefined];
-    bytes += overheadBytes + 3 * JSON.stringify(texts).length;
+    bytes += (waiting[end] as Waiting).sizeBytes;
     if (end > from && bytes > mostBytes) break;
   }
   return end;

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseFileName } from "../../node/catalog/names.ts";
+import { maxLifecycleLength } from "../../node/catalog/rules.ts";
+import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
+
+const removal = (name: string, tags: readonly string[] | undefined) =>
+  ({
+    type: "remove",
+    name: parseFileName(name),
+    preconditions: { ...noPreconditions, ifMatch: tags && ({ type: "tags", tags } as const) },
+  }) as const;
+
+test("Oversized commands: a change that the log cannot hold is refused, and the rest of its batch is applied", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { depot } = cluster.node(0);
+  const { grant } = cluster;
+  const files = ["a", "b", "c"].map((name) => ({
+    name: parseFileName(name),
+    bytes: Buffer.from(name),
+    terms: { replicas: 1 },
+    preconditions: noPreconditions,
+  }));
+  await depot.depositMany({ grant }, files);
+  const results = await depot.changeMany({ grant }, [
+    removal("a", ["x".repeat(20_000)]),
+    removal("b", undefined),
+    removal("c", Array(1200).fill("x".repeat(1000))),
+  ]);
+  assert.deepEqual(
+    results.map((result) => ("answer" in result ? result.answer.type : result.refusal.code)),
+    ["invalid-request", "removed", "invalid-request"],
+  );
+});
+
+test("Oversized commands: large changes that fit one by one are spread over several entries", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const changes = ["a", "b", "c", "d"].map((name) => removal(name, Array(400).fill("x".repeat(1000))));
+  const results = await cluster.node(0).depot.changeMany({ grant: cluster.grant }, changes);
+  assert.deepEqual(
+    results.map((result) => "refusal" in result && result.refusal.code),
+    Array(4).fill("file-not-found"),
+  );
+});
+
+test("Oversized commands: lifecycle rules beyond a client's limit are refused, and fewer are accepted again", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { rules } = cluster.node(0).depot;
+  const replace = (count: number) =>
+    rules.replace(cluster.grant, () =>
+      Array.from({ length: count }, (_, at) => ({
+        folder: `b${100 + at}/`,
+        lifecycle: "x".repeat(maxLifecycleLength),
+      })),
+    );
+  await replace(15);
+  await assert.rejects(replace(16), { code: "limit-reached", message: /rules of all folders/ });
+  assert.equal((await rules.list(cluster.grant)).length, 15);
+  await replace(1);
+});
