@@ -1,0 +1,35 @@
+import type { Connection } from "./connection.ts";
+import { type FileTerms, termsOf } from "./file-terms.ts";
+import { changeFiles } from "./many/change-many.ts";
+import { Gathered } from "./many/gathered.ts";
+import type { DepositAnswerJson } from "./wire.ts";
+
+/** A deposit of bytes that the file of this name may have already. */
+export interface DigestDeposit extends FileTerms {
+  readonly name: string;
+  readonly sha256: string;
+  readonly size: number;
+}
+
+/** Resolves to undefined where the cluster needs the bytes. @throws {DepositoProblem} as `put`; `no-such-route` from 0.2.0 and before */
+export type DepositByDigest = (file: DigestDeposit) => Promise<DepositAnswerJson | undefined>;
+
+/** Deposits files without sending their bytes. Calls that are made at the same time share a request. */
+export function depositsByDigest(connection: Connection, signal: AbortSignal | undefined): DepositByDigest {
+  const batches = new Gathered((files: readonly DigestDeposit[]) => {
+    const changes = files.map(({ name, sha256, size, ...terms }) => ({
+      name,
+      deposit: { ...termsOf(terms), sha256, size },
+    }));
+    return changeFiles(connection, changes, signal);
+  }, jsonBytesOf);
+  return async (file) => {
+    const result = await batches.ask(file, signal);
+    return "sha256" in result ? (result as DepositAnswerJson) : undefined;
+  };
+}
+
+/** An upper bound, which keeps a batch of long names within the size that a node accepts. */
+function jsonBytesOf(file: DigestDeposit): number {
+  return 3 * JSON.stringify(file).length;
+}
