@@ -2,6 +2,7 @@ import type { Chance } from "../base/chance.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { type ClientId, type CommandId, newClientId, parseClientId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import { secretText } from "../base/secret-text.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
 import { isRecentCommand } from "../catalog/recent-commands.ts";
 import { readClient, readLevel } from "../catalog/tables.ts";
@@ -122,7 +123,7 @@ export async function replaceSecret(
 }
 
 export function newSecret(chance: Chance): string {
-  return chance.secret(secretBytes).toString("base64url");
+  return secretText(chance.secret(secretBytes));
 }
 
 export function unauthenticated(): DepositoError {

@@ -1,4 +1,5 @@
 import { createHmac } from "node:crypto";
+import { secretText } from "../base/secret-text.ts";
 import { uuidFrom } from "../catalog/uuid-bytes.ts";
 import type { Credentials } from "./types.ts";
 
@@ -28,17 +29,17 @@ function madeWith(key: string | undefined, purposes: readonly [id: string, secre
   if (!isRandomKey(key)) return undefined;
   const [id, secret] = purposes.map((what) => createHmac("sha256", key).update(what).digest());
   if (id === undefined || secret === undefined) return undefined;
-  return { clientId: uuidFrom(id), secret: secret.toString("base64url") };
+  return { clientId: uuidFrom(id), secret: secretText(secret) };
 }
 
 /** The credentials after the secret is replaced by a request with this key. */
 export function replacedWith(key: string | undefined, { clientId, secret }: Credentials): Credentials | undefined {
   if (!isRandomKey(key)) return undefined;
-  return { clientId, secret: createHmac("sha256", secret).update(`${clientId} ${key}`).digest("base64url") };
+  return { clientId, secret: secretText(createHmac("sha256", secret).update(`${clientId} ${key}`).digest()) };
 }
 
 /** The secret that an operator's request with this key gives a client. */
 export function givenWith(key: string | undefined, clientId: string): string | undefined {
   if (!isRandomKey(key)) return undefined;
-  return createHmac("sha256", key).update(`new secret of ${clientId}`).digest("base64url");
+  return secretText(createHmac("sha256", key).update(`new secret of ${clientId}`).digest());
 }
