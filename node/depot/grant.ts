@@ -135,12 +135,16 @@ export class Grant {
     return this.isWhole ? "" : this.keyId.replaceAll("-", "").slice(0, tagLength);
   }
 
-  /** The beginning of the names below `prefix` that are open to it; undefined: none are. */
+  /**
+   * The beginning of the names below `prefix` that are open to it; undefined: none are. Every list starts here, so no
+   * client's prefix reaches hidden names, or the suffix behind the NUL in that of a noncurrent version.
+   */
   within(prefix: string): string | undefined {
+    if (isHidden(prefix) || prefix.includes("\0")) return undefined;
     if (this.everyone !== undefined)
       return this.reaches(prefix) && mayList(this.everyone, prefix.slice(this.folder.length)) ? prefix : undefined;
     if (this.reaches(prefix)) return prefix;
-    return !isHidden(prefix) && this.folder.startsWith(prefix) ? this.folder : undefined;
+    return this.folder.startsWith(prefix) ? this.folder : undefined;
   }
 }
 

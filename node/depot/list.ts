@@ -3,7 +3,6 @@ import { invariant } from "../base/invariant.ts";
 import type { Turns } from "../base/turns.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseNameIn } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
-import { isHidden } from "../catalog/names.ts";
 import type { CatalogReader, FileRecord } from "../catalog/types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 import type { ListPage, ListRequest } from "./types.ts";
@@ -33,7 +32,6 @@ export async function list(
   turns: Turns,
   request: ListRequest | SearchRequest,
 ): Promise<ListPage> {
-  if (isHidden(request.prefix) && request.withHidden !== true) return { records: [], prefixes: [], next: undefined };
   if (isSearch(request)) return await search(catalog, turns, request);
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
@@ -58,7 +56,7 @@ async function* entriesOf(
 ): AsyncGenerator<readonly ListEntry[]> {
   const { grant, prefix, after, limit } = request;
   const { clientId } = grant;
-  const within = grant.within(prefix);
+  const within = request.withHidden === true && grant.reaches(prefix) ? prefix : grant.within(prefix);
   if (within === undefined) return;
   const bounds = fileRange(clientId, within, after);
   const mostRows = Math.min(limit + 1, plainRows);
