@@ -43,6 +43,7 @@ export class S3Client {
     limits: Partial<ApiLimits>,
     shares?: DoorShares,
     audit?: AuditLog,
+    trustedProxies: readonly string[] = [],
   ) {
     const { id, depot, replication } = cluster.node(at);
     const unused = () => {
@@ -60,7 +61,12 @@ export class S3Client {
       tally: this.tally,
       traffic: { after: unused },
       backup: unused,
-      config: { adminToken: "", registration: "open", limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 } },
+      config: {
+        adminToken: "",
+        trustedProxies,
+        registration: "open",
+        limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 },
+      },
       metrics: createMetrics(),
       requests: new HttpMetrics(this.metrics),
       logger: silentLogger,
@@ -81,7 +87,15 @@ export class S3Client {
     shares?: DoorShares,
     audit?: AuditLog,
   ): Promise<S3Client> {
-    const client = new S3Client(cluster, at, limits, shares, audit);
+    return await S3Client.#listen(new S3Client(cluster, at, limits, shares, audit));
+  }
+
+  /** The same for a node that takes this client for a trusted proxy. */
+  static async openAsProxy(cluster: DepotCluster, at: number): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, at, {}, undefined, undefined, ["loopback"]));
+  }
+
+  static async #listen(client: S3Client): Promise<S3Client> {
     client.port = await listenOnFreePort(client.#server);
     after(() => assert.deepEqual(client.fatal, []));
     return client;
@@ -89,8 +103,12 @@ export class S3Client {
 
   /** `url` is sent as it is. */
   async ask(method: string, url: string, asked: Asked = {}): Promise<Answer> {
+    return await this.send(method, url, { ...asked, headers: this.sign(method, url, asked) });
+  }
+
+  /** The same without adding a signature. */
+  async send(method: string, url: string, { headers = {}, ...asked }: Omit<Asked, "as"> = {}): Promise<Answer> {
     const { port } = this;
-    const headers = this.sign(method, url, asked);
     const sent = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false });
     sent.end(Buffer.from(asked.body ?? "")); // with text, the header fields would be sent as UTF-8, too
     const [answer] = (await once(sent, "response")) as [IncomingMessage];

@@ -7,13 +7,13 @@ import type { FileTerms } from "../../../catalog/file-terms.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { Retrieval } from "../../../depot/types.ts";
-import { percentDecode } from "../../target.ts";
 import { copiedAttributes, nothingSaid, readSource, wholeCopy } from "../../whole-copy.ts";
 import { sendXmlInTime } from "../answer.ts";
 import { objectTerms } from "../attributes.ts";
 import { checksumElements, checksumOfBytes, parseAlgorithm, startChecksum } from "../checksums.ts";
-import { checkRead, editConditions, writeConditions } from "../conditions.ts";
-import { conditionFailed, S3Error } from "../errors.ts";
+import { checkRead, editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
+import { copySourceOf, namesVersion } from "../copy-source.ts";
+import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options, soughtNameOf, wholeDepot } from "../exchange.ts";
 import { askedOnce } from "../invocation.ts";
 import { tagOf } from "../object-facts.ts";
@@ -42,6 +42,8 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const isRetagged = directiveOf(headers, "x-amz-tagging-directive");
   const { replicas, contentType, attributes } = objectTerms(headers, options.settings);
   const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
+  // A source that is named by its id is restored, and never edited: also the current version.
+  const isItself = source.record.name === name && !namesVersion(headers);
   const terms: FileTerms = {
     replicas,
     contentType: isReplaced ? contentType : undefined,
@@ -51,10 +53,9 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
       ...(retention && { retention }),
       ...(isHeld && { isHeld }),
       // An ACL is never copied.
-      ...(isReplaced || isPublic || source.record.name !== name ? { isPublic } : {}),
+      ...(isReplaced || isPublic || !isItself ? { isPublic } : {}),
     },
   };
-  const isItself = source.record.name === name;
   if (isItself) requireChange(headers, terms);
   // For a checksum of another kind the bytes are read.
   const isInPlace = isItself && headers["x-amz-checksum-algorithm"] === undefined;
@@ -92,12 +93,8 @@ function directiveOf(headers: IncomingHttpHeaders, field: string): boolean {
 /** The object that `x-amz-copy-source` names, where its own conditions hold. */
 export async function openSource(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
   const { headers } = exchange.request;
-  const [path = "", versionId] = String(headers["x-amz-copy-source"]).split("?versionId=");
-  const source = percentDecode(path, "invalid-header").replace(/^\//, "");
-  const slash = source.indexOf("/");
-  if (slash < 1 || slash === source.length - 1)
-    throw new S3Error("InvalidArgument", "x-amz-copy-source must be /<bucket>/<key>, percent-encoded");
-  const at = { ...exchange, bucket: source.slice(0, slash), key: source.slice(slash + 1) };
+  const { versionId, ...source } = await copySourceOf(options, exchange);
+  const at = { ...exchange, ...source };
   await requireBucket(options, at);
   const name = soughtNameOf(at);
   // A program that moves an object deletes the source next, and would delete its copy.
@@ -111,10 +108,10 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
   try {
     checkRead(sourceConditions(headers), record, modifiedAtOf(record), options.clock.wallMs());
   } catch (error) {
-    // A copy has no reader that could go on with what it has.
-    if (error instanceof S3Error && error.code === "NotModified")
-      throw new S3Error("PreconditionFailed", conditionFailed);
-    throw error;
+    if (!(error instanceof S3Error)) throw error;
+    // A copy has no reader that could go on with what it has, so `NotModified` is a failed condition too.
+    const unchanged = "x-amz-copy-source-if-none-match" in headers ? "If-None-Match" : "If-Modified-Since";
+    throw preconditionFailed(`x-amz-copy-source-${error.details["Condition"] ?? unchanged}`);
   }
   return retrieval;
 }
