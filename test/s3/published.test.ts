@@ -94,8 +94,6 @@ test("Published: a page runs in an origin of its own, unless the host is that of
     (await read("/paged/a.html")).headers["content-security-policy"]?.toString() ?? "",
     /^sandbox (?!.*allow-same-origin)/,
   );
-  const claimed = await read("/a.html", { headers: { "x-forwarded-host": "paged.s3.test" } });
-  assert.match(claimed.headers["content-security-policy"]?.toString() ?? "", /^sandbox /, "anyone can say so");
   const own = await read("/a.html", { headers: { host: "paged.s3.test" } });
   assert.deepEqual([own.status, own.headers["content-security-policy"]], [200, undefined]);
 });

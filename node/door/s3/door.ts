@@ -21,10 +21,12 @@ import { isForm, postObject } from "./form/post-object.ts";
 import { answerProbe, explainAdmin, isProbe, refuseWatch } from "./minio.ts";
 import { applyRules } from "./operations/bucket-cors.ts";
 import { chooseOperation } from "./operations.ts";
-import { isUnsigned, PublicDoor } from "./public/public-door.ts";
+import { PublicDoor } from "./public/public-door.ts";
+import { isUnsigned } from "./public/public-query.ts";
 import { readSignature, type SignedRequest, verify } from "./signature.ts";
 import { readPlainSignature, verifyPlain } from "./signature-v2.ts";
-import { addressIn } from "./target.ts";
+import { isStsCall, refuseStsCall } from "./sts.ts";
+import { addressIn, unsignedAddress } from "./target.ts";
 
 /**
  * Header fields that SDKs move into the query when they make a link. Checksums among them are of the empty body that the SDK had then, and the
@@ -103,18 +105,23 @@ class S3Protocol implements Protocol {
       return answerProbe(this.#options, exchange);
     }
     refuseWatch(exchange);
-    const query = parseQuery(target.query);
-    const address = addressIn(target, request.headers, this.#options.settings.domains);
+    const isRead = /^(?:GET|HEAD)$/.test(request.method);
+    const isPublic = isRead && isUnsigned(exchange);
+    const { domains } = this.#options.settings;
+    const address = isPublic ? unsignedAddress(exchange, domains) : addressIn(target, request.headers, domains);
     const { bucket, key } = address;
+    if (bucket === "" && isStsCall(exchange)) {
+      response.locals.route = "s3 STS";
+      return refuseStsCall(exchange);
+    }
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
+    // The same address names another bucket for each client, and another for everyone.
+    if (isRead) varyBy(response, "Authorization");
+    if (isPublic) return await this.#everyone.serve(exchange, address);
+    const query = parseQuery(target.query);
     if (isForm(request, key)) {
       response.locals.route = "s3 POST /{bucket}";
       return postObject(this.#options, exchange, bucket, (grant) => this.#letIn(grant, response));
-    }
-    if (/^(?:GET|HEAD)$/.test(request.method)) {
-      // The same address names another bucket for each client, and another for everyone.
-      varyBy(response, "Authorization");
-      if (isUnsigned(exchange, query)) return await this.#everyone.serve(exchange, address, query);
     }
     const operation = chooseOperation({ request, query, bucket, key });
     response.locals.route = operation.route;
@@ -133,10 +140,9 @@ class S3Protocol implements Protocol {
   }
 
   async #answerPreflight(exchange: Exchange): Promise<void> {
-    const { request, target } = exchange;
-    const address = addressIn(target, request.headers, this.#options.settings.domains);
-    const byRules = await this.#everyone.preflight(exchange, address, parseQuery(target.query));
-    sendNothing(exchange, 200, byRules ?? preflightHeaders(request));
+    const address = unsignedAddress(exchange, this.#options.settings.domains);
+    const byRules = await this.#everyone.preflight(exchange, address);
+    sendNothing(exchange, 200, byRules ?? preflightHeaders(exchange.request));
   }
 
   #letIn(grant: Grant, response: Reply): void {

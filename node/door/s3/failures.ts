@@ -1,5 +1,7 @@
+import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { InvariantError } from "../../base/invariant.ts";
+import { onlyAdds } from "../../depot/allowed.ts";
 import type { Exchange } from "../exchange.ts";
 import type { DescribeRefusal } from "../parser-errors.ts";
 import { send } from "../reply.ts";
@@ -20,6 +22,16 @@ export const describeRefusal: DescribeRefusal = (code, detail, requestId) => {
 
 function internalError(): S3Error {
   return new S3Error("InternalError", "We encountered an internal error. Please try again.");
+}
+
+/** The header field whose condition the log has refused; undefined for any other error. */
+function failedCondition(error: unknown, headers: IncomingHttpHeaders): string | undefined {
+  if (!hasCode(error, "precondition-failed")) return undefined;
+  if (error.message === onlyAdds) return "If-None-Match";
+  const [named] = /^If-(?:None-)?Match/.exec(error.message) ?? [];
+  const wasSent = named !== undefined && named.toLowerCase() in headers;
+  // The log gets a date as one of the other two conditions.
+  return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : named;
 }
 
 /** Answers every error of a request in S3's words. */
@@ -43,7 +55,8 @@ export function answerFailure(
   } else {
     // A cache would keep what a 304 says, and a client reads no body there.
     const hasBody = request.method !== "HEAD" && failure.status !== 304;
-    const fields = { Code: failure.code, Message: failure.message, ...failure.details, Resource: target.path };
+    const details = { Condition: failedCondition(error, request.headers), ...failure.details };
+    const fields = { Code: failure.code, Message: failure.message, ...details, Resource: target.path };
     const retry = failure.status === 503 && !response.hasHeader("Retry-After") ? { "Retry-After": "1" } : {};
     send(exchange, {
       status: failure.status,

@@ -43,7 +43,7 @@ export async function answerProbe(
 
 /** `mc watch` and `mc mirror --watch` want a stream of changes, of each kind that they name. @throws {S3Error} `NotImplemented` */
 export function refuseWatch({ target }: Exchange): void {
-  if (/(?:^|&)events=/.test(target.query)) throw refusalOfSubresource("GET ?events", "events");
+  if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw refusalOfSubresource("GET ?events", "events");
 }
 
 /** What to answer to `mc admin`, which asks a bucket that only MinIO has. */

@@ -1,4 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { Exchange } from "../exchange.ts";
+import { varyBy } from "../reply.ts";
 import { percentDecode, type RequestTarget } from "../target.ts";
 
 /** What a request is about, by the host that its client asked. */
@@ -13,6 +15,7 @@ export interface Address {
 
 /**
  * Which bucket and which key a request is about: `/<bucket>/<key>`, or `/<key>` where the host is `<bucket>.<domain>`.
+ * Believes `X-Forwarded-Host` from any peer, so it is for requests whose signature proves the host.
  * @throws {DepositoError} `invalid-name`: the path is no percent-encoded UTF-8.
  */
 export function addressIn(
@@ -35,6 +38,17 @@ export function addressIn(
   const slash = decoded.indexOf("/");
   const [bucket, key] = slash === -1 ? [decoded, ""] : [decoded.slice(0, slash), decoded.slice(slash + 1)];
   return { bucket, key, bucketOfHost, hosts };
+}
+
+/**
+ * The same for a request without a signature, whose answer a cache may give to others. Express takes `request.host` from
+ * `X-Forwarded-Host` only if the peer is in `trustedProxies`.
+ * @throws likewise
+ */
+export function unsignedAddress({ request, response, target }: Exchange, domains: readonly string[]): Address {
+  // A trusted proxy may pass on what its client sent.
+  if (domains.length > 0) varyBy(response, "X-Forwarded-Host");
+  return addressIn(target, { host: request.headers.host, "x-forwarded-host": request.host }, domains);
 }
 
 function bucketIn(host: string, domains: readonly string[]): string | undefined {

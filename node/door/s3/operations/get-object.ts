@@ -25,8 +25,15 @@ const overrides = ["Content-Type", ...Object.values(keptFields)].map(
   (field) => [`response-${field.toLowerCase()}`, field] as const,
 );
 
+/** Whether a parameter of the query sets such a field. */
+export function isOverride(name: string): boolean {
+  return overrides.some(([parameter]) => parameter === name);
+}
+
 /** GetObject and HeadObject. */
 export async function getObject(options: S3Options, exchange: S3Exchange): Promise<void> {
+  if (exchange.request.headers["x-amz-server-side-encryption-customer-algorithm"] !== undefined)
+    throw new S3Error("InvalidRequest", "Objects are not encrypted by the nodes. Leave out the customer key (SSE-C).");
   const beganMs = options.clock.monotonicMs();
   const retrieval = await retrieve(options, exchange);
   const { record } = retrieval;
@@ -111,10 +118,12 @@ interface ObjectBytes extends ChosenBytes {
   readonly partsCount?: number;
 }
 
-/** A part by its number, a range, or all. @throws {S3Error} `InvalidRange`, `InvalidPart` */
+/** A part by its number, a range, or all. @throws {S3Error} `InvalidRange`, `InvalidPart`, `InvalidRequest` */
 export function bytesFor({ request, query }: S3Exchange, { record }: Retrieval): ObjectBytes {
   const { sizeBytes } = record.blob;
   const partNumber = query.get("partNumber");
+  if (partNumber !== undefined && request.headers.range !== undefined)
+    throw new S3Error("InvalidRequest", "Send either Range or partNumber, not both.");
   if (partNumber !== undefined) return partOf(record, partNumber);
   const bytes = chooseBytes(request.headers, tagsOf(record), sizeBytes);
   if (bytes !== undefined)

@@ -14,10 +14,12 @@ import { S3Error } from "../errors.ts";
 import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
 import { applyRules, preflightByRules } from "../operations/bucket-cors.ts";
 import { getLocation, headBucket } from "../operations/buckets.ts";
+import { isOverride } from "../operations/get-object.ts";
 import { listObjects, listObjectsV2 } from "../operations/list-objects.ts";
 import { isSubresource } from "../operations.ts";
 import { unsignedPayload } from "../signature.ts";
 import { type Address, addressIn } from "../target.ts";
+import { isUnsigned, s3ParametersIn, wantsList } from "./public-query.ts";
 import { showFile } from "./show-file.ts";
 
 /** What everyone may ask of a bucket, by method and subresource. */
@@ -27,16 +29,6 @@ const lists: Readonly<Record<string, Operation>> = {
   "GET location": getLocation,
   "HEAD ": headBucket,
 };
-/** Parameters of a list; an address without any is that of a page. */
-const ofList = /^(?:list-type|prefix|delimiter|marker|max-keys|encoding-type|continuation-token|start-after|location)$/;
-
-/** Whether a request carries no signature of any kind. */
-export function isUnsigned({ request }: Pick<Exchange, "request">, query: ReadonlyMap<string, string>): boolean {
-  return (
-    request.headers.authorization === undefined &&
-    !["X-Amz-Algorithm", "X-Amz-Signature", "Signature"].some((name) => query.has(name))
-  );
-}
 
 /**
  * Shows the files that clients have published to those who sign nothing. What is not public looks like what is not there.
@@ -57,8 +49,9 @@ export class PublicDoor {
     this.#requests = new AttemptLimit({ what: "requests without a signature", perMinute, clock: options.clock });
   }
 
-  async serve(exchange: Exchange, address: Address, query: ReadonlyMap<string, string>): Promise<void> {
+  async serve(exchange: Exchange, address: Address): Promise<void> {
     const { request, response, target } = exchange;
+    const query = s3ParametersIn(target.query);
     const { key } = address;
     const subresource = [...query.keys()].find(isSubresource) ?? "";
     response.locals.route = `s3 public ${request.method} ${key === "" ? "/{bucket}" : "/{bucket}/{key}"}`;
@@ -69,7 +62,8 @@ export class PublicDoor {
     requireOwner(request, grant);
     const whole = this.#whole(exchange, { grant, access, query, key });
     if (request.headers.origin !== undefined) await applyRules(this.#options, whole);
-    const isPage = access.indexPage !== undefined && ![...query.keys()].some((name) => ofList.test(name));
+    const isList = wantsList(query, mayList(access, query.get("prefix") ?? ""));
+    const isPage = access.indexPage !== undefined && subresource === "" && !isList;
     if (key === "" && !isPage) return await this.#list(whole, access, lists[`${request.method} ${subresource}`]);
     if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
     refuseOverrides(query);
@@ -82,20 +76,17 @@ export class PublicDoor {
    * The answer to what a browser asks before an unsigned read; undefined: no rules are known for it, or it is to be signed, and may be for
    * another client's bucket of this name.
    */
-  async preflight(
-    exchange: Exchange,
-    address: Address,
-    query: ReadonlyMap<string, string>,
-  ): Promise<Readonly<Record<string, string>> | undefined> {
+  async preflight(exchange: Exchange, address: Address): Promise<Readonly<Record<string, string>> | undefined> {
     const { request, response } = exchange;
     const { "access-control-request-method": method, "access-control-request-headers": fields = "" } = request.headers;
     const isRead = /^(?:GET|HEAD)$/.test(String(method)) && !/\bauthorization\b/i.test(fields);
     const publicName = parsePublicName(address.bucket);
-    if (!isRead || !isUnsigned(exchange, query) || publicName === undefined) return undefined;
+    if (!isRead || !isUnsigned(exchange) || publicName === undefined) return undefined;
     await this.#requests.count(request, response);
     const grant = await this.#options.depot.publications.everyone(publicName);
     if (grant?.everyone === undefined) return undefined;
     const { everyone: access } = grant;
+    const query = s3ParametersIn(exchange.target.query);
     return await preflightByRules(this.#options, this.#whole(exchange, { grant, access, query, key: address.key }));
   }
 
@@ -142,7 +133,8 @@ export class PublicDoor {
     if (page !== undefined) {
       if (target.path.endsWith("/") || request.method === "HEAD") return await show(page);
       // The links in the page begin at its folder.
-      return sendNothing(exchange, 302, { Location: `./${target.path.slice(target.path.lastIndexOf("/") + 1)}/` });
+      const location = `./${target.path.slice(target.path.lastIndexOf("/") + 1)}/`;
+      return sendNothing(exchange, 302, { Location: target.query === "" ? location : `${location}?${target.query}` });
     }
     if (file !== undefined) return await show(file);
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
@@ -173,6 +165,6 @@ function notPublic(): S3Error {
 }
 
 function refuseOverrides(query: ReadonlyMap<string, string>): void {
-  if ([...query.keys()].some((name) => name.startsWith("response-")))
+  if ([...query.keys()].some(isOverride))
     throw new S3Error("InvalidRequest", "Request specific response headers cannot be used for anonymous GET requests.");
 }
