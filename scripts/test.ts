@@ -34,6 +34,7 @@ const silenceLimitMs = 600_000;
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const fixedSeed = new URL("../test/support/fixed-seed.ts", import.meta.url).href;
+const spreadGuard = new URL("../test/support/spread-guard.ts", import.meta.url).href;
 // Many processes load the same files, those of clusters too: the first of them compiles for all.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "compile");
 
@@ -71,7 +72,7 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
     // A suite of which no test is chosen does not run its `after`, so what it has started would keep the process alive.
     forceExit: values.name.length > 0,
     signal: silence.signal,
-    execArgv: ["--import", fixedSeed],
+    execArgv: ["--import", fixedSeed, "--import", spreadGuard],
     ...(others.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
   });
   let succeeded = false;

@@ -157,6 +157,17 @@ test("Tidy: only `varyBy` adds to `Vary`, since `beginReply` replaces a field th
   );
 });
 
+test("Tidy: a class that implements a record with getters guards against being spread", () => {
+  const records = /^(?:export )?class (\w+) implements \w*(?:Record|Facts|Row|Terms|Json)\b.*?^\}/gms;
+  const classes = sources.flatMap(({ lines }) => [...lines.join("\n").matchAll(records)]);
+  assert.ok(classes.some(([, name]) => name === "ListedFile"));
+  const unguarded = classes.filter(([text]) => /^ {2}get /m.test(text) && !text.includes("guardAgainstSpread(this)"));
+  assert.deepEqual(
+    unguarded.map(([, name]) => name),
+    [],
+  );
+});
+
 test("Tidy: no test is left alone or left out", () => {
   const narrowed = /\b(test|it|describe|suite)\.(only|skip|todo)\(/;
   assert.deepEqual(

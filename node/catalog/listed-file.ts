@@ -1,4 +1,5 @@
 import type { BlobId, ClientId, ReplicaCount, Sha256, Version } from "../base/ids.ts";
+import { guardAgainstSpread } from "../base/spread-guard.ts";
 import {
   type Checksum,
   checksumAlgorithms,
@@ -105,6 +106,7 @@ export class ListedFile implements FileRecord {
     if ((length === 9) !== (cursor.at === value.length)) throw new Error("a row of another length");
     this.#hasOnlyUsual = value.length - cursor.at === onlyUsual.length && value[cursor.at + 1] === onlyUsual[1];
     this.#extrasAt = this.#hasOnlyUsual ? value.length : cursor.at;
+    guardAgainstSpread(this);
   }
 
   get name(): FileName {
@@ -229,6 +231,7 @@ class ListedBlob implements BlobFacts {
 
   constructor(file: ListedFile) {
     this.#file = file;
+    guardAgainstSpread(this);
   }
 
   get sizeBytes(): number {

@@ -13,7 +13,8 @@ export function contentAt(records: readonly FileRecord[], at: WallMs): FileRecor
 }
 
 /** Each time in which the bytes of the record were the file. */
-function staysOf({ earlier = [], ended, ...record }: FileRecord): readonly Stay[] {
+function staysOf(record: FileRecord): readonly Stay[] {
+  const { earlier = [], ended } = record;
   const { how = "replaced", at: to = Number.POSITIVE_INFINITY } = ended ?? {};
   return [...earlier, { from: originOf(record).at, to, how }];
 }

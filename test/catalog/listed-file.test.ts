@@ -6,6 +6,7 @@ import { fileKey } from "../../node/catalog/keys.ts";
 import { listedFile } from "../../node/catalog/listed-file.ts";
 import { decodeFile, encodeFile } from "../../node/catalog/row-codec.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
+import "../support/spread-guard.ts";
 import { anyFile } from "./arbitraries.ts";
 
 /** Every field, those too that are decoded when they are asked for. */
@@ -29,6 +30,13 @@ test("List: a file is read from its row as it is everywhere else", () => {
     }),
     { numRuns: 500 },
   );
+});
+
+test("List: spreading a listed file or its blob throws, instead of dropping fields", () => {
+  const [file] = fc.sample(anyFile, 1) as [FileRecord];
+  const listed = listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
+  assert.throws(() => ({ ...listed }), /ListedFile was spread/);
+  assert.throws(() => ({ ...listed.blob }), /ListedBlob was spread/);
 });
 
 test("List: what is no row of a file is refused, and never read as another one", () => {

@@ -162,6 +162,24 @@ test("Versions: a folder is again what it was at a time, as often as one likes",
   }
 });
 
+test("Versions: a folder revert finds the content of files whose count or tags were edited since", async () => {
+  const { depot } = cluster.node(0);
+  const { grant } = cluster;
+  await put("edited/deleted-once", "first");
+  await remove("edited/deleted-once");
+  for (const name of ["count", "tag", "deleted-once"]) await put(`edited/${name}`, "sound");
+  const to = cluster.clock.wallMs();
+  cluster.clock.advance(1000);
+  await cluster.recount("edited/count", 3);
+  for (const name of ["edited/tag", "edited/deleted-once"].map(parseFileName))
+    await depot.edit({ grant, name, terms: { attributes: { tags: { a: "b" } } }, preconditions: noPreconditions });
+  for (const name of ["count", "tag"]) await put(`edited/${name}`, "spoiled");
+  const result = await depot.versions.revertFolder({ grant, folder: "edited/", to, after: undefined, isDryRun: false });
+  assert.deepEqual(result, { reverted: 2, removed: 0, unchanged: 1, lost: 0, busy: 0, next: undefined });
+  for (const name of ["count", "tag", "deleted-once"])
+    assert.equal(String(await cluster.retrieve(0, `edited/${name}`)), "sound");
+});
+
 test("Versions: a file stays as it is where its former content is not kept, or nothing would be", async () => {
   const { rules, versions } = cluster.node(0).depot;
   await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });

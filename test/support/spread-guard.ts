@@ -1,0 +1,4 @@
+// Loaded by every process of `npm test`.
+import { enableSpreadGuard } from "../../node/base/spread-guard.ts";
+
+enableSpreadGuard();
