@@ -7,6 +7,7 @@ import { redescribe } from "./file-changes.ts";
 import { type StandingTerms, withTerms } from "./file-terms.ts";
 import { endFile, takeNull, versionMark } from "./former-versions.ts";
 import { countPresent } from "./holders.ts";
+import { holdsAt } from "./level.ts";
 import { refuseByLock, refuseShorterLock } from "./locks.ts";
 import { storingMembers } from "./members.ts";
 import { formerName, nameBefore } from "./names.ts";
@@ -58,7 +59,7 @@ export function decideEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
     const overQuota = refuseByQuota(client, standing.blob, inTheWay, uncounted);
     if (overQuota !== undefined) return overQuota;
   }
-  const described = redescribe(standing, termsAfter(standing, edit, inTheWay), {
+  const described = redescribe(standing, termsAfter(standing, edit, inTheWay, group.level), {
     index,
     at: Math.max(edit.at, inTheWay?.updatedAt ?? 0),
     level: group.level,
@@ -118,14 +119,11 @@ function isStillDue(
   return work?.type === "recount" && work.replicas === replicas;
 }
 
-/**
- * A count that a rule gives is the usual one. A former version that comes back is open to everyone only if the file is that it replaces: it
- * may have been made private since.
- */
-function termsAfter(standing: FileRecord, edit: Edit, inTheWay: FileRecord | undefined): StandingTerms {
+/** A count that a rule gives is the usual one. */
+function termsAfter(standing: FileRecord, edit: Edit, inTheWay: FileRecord | undefined, level: number): StandingTerms {
   const terms = withTerms(standing, edit);
   if (edit.isByRule === true) return { ...terms, hasUsualCount: true };
-  if (standing.ended === undefined) return terms;
+  if (standing.ended === undefined || holdsAt(level, "a version keeps its visibility")) return terms;
   const { isPublic = false } = inTheWay?.attributes ?? {};
   return { ...terms, attributes: withAttributes(terms.attributes, { isPublic }) };
 }

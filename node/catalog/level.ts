@@ -4,6 +4,7 @@
  *   level   is that of                                brings
  *   1       data without a level: the first release   its rules, as they are
  *   2, 3    the later releases                        the rules of `levelOf` that say so
+ *   4       this build, not released                  likewise
  *
  * Every node decides an entry by the level of the group at that entry, and never by its own build: so nodes that had
  * applied different parts of the log when they were upgraded still come to the same catalog. The rules of a released
@@ -13,7 +14,7 @@ import { DepositoError } from "../base/errors.ts";
 
 export const firstLevel = 1;
 /** The level of this build: that of new groups if all their seeds know it, and the one that the leader raises others to. */
-export const currentLevel = 3;
+export const currentLevel = 4;
 
 const levelOf = {
   /** A node that is being removed keeps its replicas until silent nodes, too, have theirs. */
@@ -48,6 +49,8 @@ const levelOf = {
   "files tell when they were renewed": 3,
   /** Whatever else of a file changes, its bytes keep the version and the time of their deposit. */
   "files tell what brought their bytes": 3,
+  /** A noncurrent version keeps its own ACL when it is edited or restored. Before, it took that of the file it replaced. */
+  "a version keeps its visibility": 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Rule = keyof typeof levelOf;

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { BlobId } from "../../node/base/ids.ts";
 import { originOf } from "../../node/catalog/file-changes.ts";
 import { endingRange, fileRange } from "../../node/catalog/keys.ts";
+import { currentLevel } from "../../node/catalog/level.ts";
 import { formerName, formerNames, formerNamesOf, nameBefore, parseFileName } from "../../node/catalog/names.ts";
 import { contentAt } from "../../node/catalog/past.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
@@ -12,12 +14,14 @@ import {
   count,
   deposit,
   edit,
+  founding,
   holdersText,
   id,
   made,
   n1,
   n2,
   n3,
+  nodes,
   refusal,
   remove,
   report,
@@ -26,8 +30,8 @@ import {
 } from "./fixture.ts";
 
 /** A client whose folder `kept/` keeps former versions. */
-function keeping(): TestCatalog {
-  const catalog = new TestCatalog();
+function keeping(level = currentLevel): TestCatalog {
+  const catalog = new TestCatalog({ ...founding(nodes(3)), level });
   catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", keepFormerMs: 7 });
   return catalog;
 }
@@ -195,8 +199,27 @@ test("Former versions: one comes back only as far as the client's quota has room
   checkCatalog(catalog);
 });
 
-test("Former versions: one that comes back is open to everyone only if the file is that it replaces", () => {
-  const catalog = keeping();
+test("Former versions: one that comes back is public only if it was, whatever file it replaces", () => {
+  for (const [wasPublic, replacedIsPublic] of [
+    [false, true],
+    [true, false],
+  ])
+    for (const isDeletedById of [false, true]) {
+      const catalog = keeping();
+      const name = parseFileName("kept/a");
+      catalog.deposited(deposit("one", 1, [n1], { name, attributes: { isPublic: wasPublic } }));
+      catalog.deposited(deposit("two", 2, [n1], { name, attributes: { isPublic: replacedIsPublic } }));
+      const [former] = formerFiles(catalog, formerNames(name));
+      assert.ok(former !== undefined);
+      const back = edit({ newName: name, replaces: isDeletedById ? id<BlobId>(2) : undefined });
+      catalog.apply({ ...(back as Extract<Command, { type: "edit" }>), name: former.name });
+      const file = catalog.file(name);
+      assert.deepEqual([file?.blob.sha256, file?.attributes?.isPublic ?? false], [sha("one"), wasPublic]);
+    }
+});
+
+test("Former versions: at level 3, one that comes back is public only if the file that it replaces is", () => {
+  const catalog = keeping(3);
   const name = "kept/a";
   const isPublicAgain = () => {
     const [former] = formerFiles(catalog, formerNames(name)).filter(({ attributes }) => attributes?.isPublic === true);

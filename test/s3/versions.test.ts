@@ -321,11 +321,11 @@ test("S3's versions: each has tags and an ACL of its own", async () => {
   );
   const publish = async (id: string) =>
     (await ask("PUT", `${bucket}/a?acl&versionId=${id}`, { headers: { "x-amz-acl": "public-read" } })).status;
-  assert.deepEqual([await publish(one), await publish(two)], [501, 200], "nobody else reads a former version");
+  assert.deepEqual([await publish(one), await publish(two)], [200, 200]);
   const acls = await Promise.all([one, two].map((id) => ask("GET", `${bucket}/a?acl&versionId=${id}`)));
   assert.deepEqual(
     acls.map(({ text }) => text.includes("AllUsers")),
-    [false, true],
+    [true, true],
   );
   const size = await ask("GET", `${bucket}/a?attributes&versionId=${one}`, {
     headers: { "x-amz-object-attributes": "ObjectSize" },
