@@ -142,6 +142,8 @@ export type Command =
       readonly completes?: CompletedUpload | undefined;
       /** Refused where former versions would have to make room for it. */
       readonly sparesFormer?: true | undefined;
+      /** Where the nodes' clocks disagree: the earlier time, by which locks and ages are judged. `at` is the later one then. */
+      readonly expiryAt?: WallMs | undefined;
       /** Keeps the answer for a repeated request, as long as the command is known (`answers.ts`). */
       readonly keepsAnswer?: true | undefined;
       readonly provenBy?: SecretMark | undefined;
@@ -176,6 +178,8 @@ export type Command =
       readonly mayShorten?: true | undefined;
       /** The count is that of a rule, and is ignored where one was asked for. */
       readonly isByRule?: true | undefined;
+      /** As in `deposit`. */
+      readonly expiryAt?: WallMs | undefined;
     }
   | {
       readonly type: "remove";
@@ -197,6 +201,8 @@ export type Command =
       readonly needsNoFile?: true | undefined;
       /** The version `null` stays. */
       readonly sparesFormer?: true | undefined;
+      /** As in `deposit`. */
+      readonly expiryAt?: WallMs | undefined;
     }
   /** Changes of many files in one entry; a refused one stops no other. No name is in two of them. */
   | { readonly type: "batch"; readonly commands: readonly FileCommand[]; readonly keepsAnswer?: true | undefined }

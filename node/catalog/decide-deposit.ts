@@ -7,7 +7,7 @@ import { countOf, type StandingCount, type StandingTerms, termsOf, withTerms } f
 import { replaceFile, takeNull, versionMark } from "./former-versions.ts";
 import { countPresent, growHolders, isReadable } from "./holders.ts";
 import { holdsAt } from "./level.ts";
-import { isLocked, refuseShorterLock } from "./locks.ts";
+import { type CommandTime, expiryTime, isLocked, refuseShorterLock } from "./locks.ts";
 import { memberInLife } from "./members.ts";
 import { refuse, refuseByFile } from "./preconditions.ts";
 import { defaultCount, enoughCopies, recountHolders, refuseByCount } from "./replica-count.ts";
@@ -26,7 +26,6 @@ import type {
   Holder,
   MemberRecord,
   Outcome,
-  WallMs,
 } from "./types.ts";
 
 type Deposit = Extract<Command, { type: "deposit" }>;
@@ -112,7 +111,7 @@ function makesVersions(draft: Draft, deposit: Deposit, standing: FileRecord | un
   const { s3Versions } = rulesOf(draft, deposit);
   // Switched off again, S3 still keeps what has an id.
   const isMade = s3Versions === "enabled" || (s3Versions === "suspended" && standing?.s3Version === "own");
-  return isMade || (standing !== undefined && isLocked(standing, deposit.at));
+  return isMade || (standing !== undefined && isLocked(standing, expiryTime(deposit)));
 }
 
 /** The same bytes: what is said of them changes, the blob does not. */
@@ -182,7 +181,7 @@ function storeBytes(
   const record: FileRecord = { ...facts, blob: factsOf(deposit), holders };
   const how = isRenewed ? changeOf(standing, record) : standing === undefined ? "created" : "replaced";
   if (isSame) draft.changeFile(standing, record);
-  else replaceFile(draft, standing, record, deposit.at);
+  else replaceFile(draft, standing, record, deposit);
   // A key that only adds ends no version.
   if (deposit.sparesFormer !== true) takeNull(draft, record);
   // This very deposit may want a replica there.
@@ -207,7 +206,7 @@ function depositedAnew(
   const before = standing && termsBefore(deposit, standing, level);
   const { contentType = defaultContentType } = before ?? {};
   const kept = isSame || keepsWhatStands(deposit, standing) ? before?.attributes : undefined;
-  const attributes = withUsualLock(kept, rulesOf(draft, deposit), at);
+  const attributes = withUsualLock(kept, rulesOf(draft, deposit), deposit);
   return {
     clientId,
     name,
@@ -223,12 +222,12 @@ function depositedAnew(
 function withUsualLock(
   attributes: FileAttributes | undefined,
   { retention }: Rules,
-  at: WallMs,
+  time: CommandTime,
 ): FileAttributes | undefined {
-  const usual = retention && { retention: { mode: retention.mode, until: Math.min(at + retention.forMs, lastMs) } };
-  return refuseShorterLock({ attributes }, usual, { at }) === undefined
-    ? withAttributes(attributes, usual)
-    : attributes;
+  const usual = retention && {
+    retention: { mode: retention.mode, until: Math.min(time.at + retention.forMs, lastMs) },
+  };
+  return refuseShorterLock({ attributes }, usual, time) === undefined ? withAttributes(attributes, usual) : attributes;
 }
 
 /** The count of new bytes where the deposit names none. */

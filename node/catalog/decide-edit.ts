@@ -8,7 +8,7 @@ import { type StandingTerms, withTerms } from "./file-terms.ts";
 import { endFile, takeNull, versionMark } from "./former-versions.ts";
 import { countPresent } from "./holders.ts";
 import { holdsAt } from "./level.ts";
-import { refuseByLock, refuseShorterLock } from "./locks.ts";
+import { expiryTime, refuseByLock, refuseShorterLock } from "./locks.ts";
 import { storingMembers } from "./members.ts";
 import { formerName, nameBefore } from "./names.ts";
 import { refuse, refuseByRecord } from "./preconditions.ts";
@@ -70,7 +70,7 @@ export function decideEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
   const holders = recountHolders(standing, described.replicas, edit.ranking, group);
   const record = { ...marked(draft, standing, described), holders };
   if (edit.replaces !== undefined) draft.changeFile(inTheWay, undefined);
-  else if (inTheWay !== undefined) endFile(draft, inTheWay, { how: "replaced", at: edit.at });
+  else if (inTheWay !== undefined) endFile(draft, inTheWay, "replaced", edit);
   draft.changeFile(standing, record);
   if (newName !== standing.name) takeNull(draft, record);
   return { type: "edited", record };
@@ -108,15 +108,13 @@ function countAs(draft: Draft, standing: FileRecord, how: "replaced"): Outcome {
 }
 
 /** The rule may have been changed since it was looked at, or another count have been asked for. */
-function isStillDue(
-  draft: Draft,
-  client: ClientRecord | undefined,
-  standing: FileRecord,
-  { at, replicas }: Edit,
-): boolean {
+function isStillDue(draft: Draft, client: ClientRecord | undefined, standing: FileRecord, edit: Edit): boolean {
   const mostReplicas = storingMembers(readMembers(draft)).length;
-  const work = ruleWork(rulesFor(readRules(draft, client), standing.name), standing, { nowMs: at, mostReplicas });
-  return work?.type === "recount" && work.replicas === replicas;
+  const work = ruleWork(rulesFor(readRules(draft, client), standing.name), standing, {
+    nowMs: expiryTime(edit),
+    mostReplicas,
+  });
+  return work?.type === "recount" && work.replicas === edit.replicas;
 }
 
 /** A count that a rule gives is the usual one. */

@@ -25,7 +25,7 @@ import type { Draft } from "./draft.ts";
 import { agesFrom } from "./file-changes.ts";
 import { deleteNull, endFile } from "./former-versions.ts";
 import { knownLevel } from "./level.ts";
-import { refuseByLock } from "./locks.ts";
+import { expiryTime, refuseByLock } from "./locks.ts";
 import { memberInLife } from "./members.ts";
 import { refuse, refuseByFile } from "./preconditions.ts";
 import { ruleWork } from "./rule-work.ts";
@@ -107,12 +107,12 @@ export function decideRemove(draft: Draft, remove: Extract<Command, { type: "rem
   const standing = readFile(draft, remove.clientId, remove.name);
   if (standing === undefined) {
     const isDeletion = remove.needsNoFile === true && remove.preconditions.ifMatch === undefined;
-    return isDeletion && deleteNull(draft, remove, remove.at) ? { type: "done" } : refuseMissingFile();
+    return isDeletion && deleteNull(draft, remove, remove) ? { type: "done" } : refuseMissingFile();
   }
   const refusal = refuseByFile(remove.preconditions, standing, readLevel(draft));
   if (refusal !== undefined) return refusal;
   if (remove.agesFrom !== undefined) {
-    const work = ruleWork(rulesFor(readRules(draft, client), remove.name), standing, { nowMs: remove.at });
+    const work = ruleWork(rulesFor(readRules(draft, client), remove.name), standing, { nowMs: expiryTime(remove) });
     if (work?.type !== "remove" || agesFrom(standing) > remove.agesFrom)
       return refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
   }
@@ -123,8 +123,8 @@ export function decideRemove(draft: Draft, remove: Extract<Command, { type: "rem
   if (locked !== undefined) return locked;
   noteForgotten(draft, client, standing, remove);
   if (isOver) draft.changeFile(standing, undefined);
-  else endFile(draft, standing, { how: "removed", at: remove.at });
-  if (!isOver && remove.sparesFormer !== true) deleteNull(draft, remove, remove.at);
+  else endFile(draft, standing, "removed", remove);
+  if (!isOver && remove.sparesFormer !== true) deleteNull(draft, remove, remove);
   return { type: "done" };
 }
 

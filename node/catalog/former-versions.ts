@@ -9,20 +9,25 @@
  */
 import type { Draft } from "./draft.ts";
 import { originOf } from "./file-changes.ts";
-import { isLocked } from "./locks.ts";
+import { type CommandTime, expiryTime, isLocked } from "./locks.ts";
 import { formerName } from "./names.ts";
 import { type FileRules, type Rules, rulesOf } from "./rules.ts";
 import { readFormerNull } from "./tables.ts";
-import type { Ending, FileRecord, WallMs } from "./types.ts";
+import type { Ending, FileRecord } from "./types.ts";
 
 /** Ends a file that is removed. */
-export function endFile(draft: Draft, standing: FileRecord, ending: Ending): void {
-  draft.changeFile(standing, formerVersion(draft, standing, ending));
+export function endFile(draft: Draft, standing: FileRecord, how: Ending["how"], time: CommandTime): void {
+  draft.changeFile(standing, formerVersion(draft, standing, how, time));
 }
 
 /** Puts a file where another may stand, which ends now. */
-export function replaceFile(draft: Draft, standing: FileRecord | undefined, record: FileRecord, at: WallMs): void {
-  const former = standing && formerVersion(draft, standing, { how: "replaced", at });
+export function replaceFile(
+  draft: Draft,
+  standing: FileRecord | undefined,
+  record: FileRecord,
+  time: CommandTime,
+): void {
+  const former = standing && formerVersion(draft, standing, "replaced", time);
   if (former === undefined) return draft.changeFile(standing, record);
   draft.changeFile(standing, former);
   draft.changeFile(undefined, record);
@@ -34,10 +39,10 @@ export function takeNull(draft: Draft, record: FileRecord): void {
 }
 
 /** While versions are suspended, S3's delete marker takes the place of the version without an id, unless that is locked. False: none has ended. */
-export function deleteNull(draft: Draft, file: Pick<FileRecord, "clientId" | "name">, at: WallMs): boolean {
+export function deleteNull(draft: Draft, file: Pick<FileRecord, "clientId" | "name">, time: CommandTime): boolean {
   if (rulesOf(draft, file).s3Versions !== "suspended") return false;
   const former = readFormerNull(draft, file.clientId, file.name);
-  if (former === undefined || isLocked(former, at)) return false;
+  if (former === undefined || isLocked(former, expiryTime(time))) return false;
   endFormerNull(draft, file);
   return true;
 }
@@ -60,16 +65,21 @@ function markOfNext({ s3Versions }: Rules): FileRecord["s3Version"] {
 }
 
 /** Undefined where nothing keeps it, or nothing of it is left. Of what is locked a disk may still come back. */
-function formerVersion(draft: Draft, standing: FileRecord, { how, at }: Ending): FileRecord | undefined {
+function formerVersion(
+  draft: Draft,
+  standing: FileRecord,
+  how: Ending["how"],
+  time: CommandTime,
+): FileRecord | undefined {
   const rules = rulesOf(draft, standing);
   const isThere = standing.holders.some(({ state }) => state === "present");
-  if (!(isThere && keptFor(rules, standing) > 0) && !isLocked(standing, at)) return undefined;
+  if (!(isThere && keptFor(rules, standing) > 0) && !isLocked(standing, expiryTime(time))) return undefined;
   const s3Version = standing.s3Version ?? markOfNext(rules);
   if (s3Version === "null") endFormerNull(draft, standing);
   return {
     ...standing,
     name: formerName(standing.name, originOf(standing).version),
-    ended: { how, at: Math.max(at, standing.updatedAt) },
+    ended: { how, at: Math.max(time.at, standing.updatedAt) },
     ...(s3Version === undefined ? {} : { s3Version }),
   };
 }

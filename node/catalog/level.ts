@@ -51,6 +51,8 @@ const levelOf = {
   "files tell what brought their bytes": 3,
   /** A noncurrent version keeps its own ACL when it is edited or restored. Before, it took that of the file it replaced. */
   "a version keeps its visibility": 4,
+  /** Changes of files may carry a second, earlier time, by which locks and ages are judged. */
+  "commands have an expiry time": 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Rule = keyof typeof levelOf;

@@ -7,9 +7,19 @@ import { refuse } from "./preconditions.ts";
 import type { FileRecord, Outcome, WallMs } from "./types.ts";
 
 type Locked = Pick<FileRecord, "attributes">;
-/** When something is asked, and whether by who may shorten a retention of the mode `governance`. */
-export interface AskedOfLock {
+/** The times of a change of a file; see `expiryAt` in `command-types.ts`. */
+export interface CommandTime {
   readonly at: WallMs;
+  readonly expiryAt?: WallMs | undefined;
+}
+
+/** The time by which a command judges whether a lock or an age has run out. */
+export function expiryTime({ at, expiryAt = at }: CommandTime): WallMs {
+  return expiryAt;
+}
+
+/** When something is asked, and whether by who may shorten a retention of the mode `governance`. */
+export interface AskedOfLock extends CommandTime {
   readonly mayShorten?: true | undefined;
 }
 
@@ -23,11 +33,11 @@ export function isLocked(file: Locked, at: WallMs): boolean {
 }
 
 /** For what would end the bytes. */
-export function refuseByLock(file: Locked, { at, mayShorten }: AskedOfLock): Outcome | undefined {
+export function refuseByLock(file: Locked, asked: AskedOfLock): Outcome | undefined {
   const { isHeld, retention } = file.attributes ?? {};
-  if (!isLocked(file, at)) return undefined;
+  if (!isLocked(file, expiryTime(asked))) return undefined;
   if (isHeld === true) return refuse("forbidden", "this version is under legal hold: end that first");
-  if (mayShorten === true && retention?.mode === "governance") return undefined;
+  if (asked.mayShorten === true && retention?.mode === "governance") return undefined;
   return refuse("forbidden", `this version is locked until ${new Date(lockedUntil(file)).toISOString()}`);
 }
 

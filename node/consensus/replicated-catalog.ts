@@ -5,13 +5,14 @@
  *   barrier ─► ReadBarrier ─► ConsensusDriver ─► leader confirmed by a majority ─► Applier has caught up
  *   digests of the peers ─► Checkpoints;  too far behind ─► CatalogFetch ─► the node begins anew
  */
+import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
 import { isRecentCommand, readMeta } from "../catalog/apply.ts";
 import { problemOfProposals } from "../catalog/codec.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
-import { firstLevel } from "../catalog/level.ts";
+import { holdsAt } from "../catalog/level.ts";
 import { readLevel, readMembers } from "../catalog/tables.ts";
 import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
 import type { Roster } from "../peers/calls/hello.ts";
@@ -28,6 +29,7 @@ import type {
   WantedMembers,
 } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
+import { agreedTime, withLaterStamps } from "./agreed-time.ts";
 import { type AppliedBatch, Applier } from "./applier.ts";
 import { CatalogComparison } from "./catalog-comparison.ts";
 import { CatalogFetch } from "./catalog-fetch.ts";
@@ -70,6 +72,7 @@ export class ReplicatedCatalog implements Replication {
   /** The members by the log, which is ahead of the catalog. */
   readonly #membersByLog: MembersByLog;
   readonly #comparison: CatalogComparison;
+  readonly #laterClock: Clock;
   #leadership: Leadership;
 
   /** `unapplied`: what the log holds beyond the catalog. */
@@ -81,6 +84,7 @@ export class ReplicatedCatalog implements Replication {
     const self = { id: options.self, incarnation: options.incarnation };
     const { clusterName } = readMeta(catalog);
     this.#memberList = new MemberList(self, { clusterName, members: readMembers(catalog) });
+    this.#laterClock = agreedTime({ group: this, heard, clock }, "later");
     this.checkpoints = new Checkpoints(tuning.checkpointEntries);
     const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
     this.#comparison = new CatalogComparison({
@@ -195,11 +199,12 @@ export class ReplicatedCatalog implements Replication {
   }
 
   async propose(command: Command): Promise<Outcome> {
-    const level = levelOfCommand(command);
+    const level = readLevel(this.catalog);
     // A node that does not know the command could never apply it.
-    if (level > firstLevel && level > readLevel(this.catalog))
+    if (levelOfCommand(command) > level)
       throw new DepositoError("no-quorum", `the group is being upgraded, and does not take this yet: ask again`);
-    return await this.#requests.propose(command);
+    const hasTwoTimes = holdsAt(level, "commands have an expiry time");
+    return await this.#requests.propose(hasTwoTimes ? withLaterStamps(command, this.#laterClock.wallMs()) : command);
   }
 
   barrier(): Promise<void> {

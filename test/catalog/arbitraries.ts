@@ -367,6 +367,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       attributes: anyAttributes,
       isNewVersion: fc.constant(true as const),
       completes: record({ name: anyName, partsBytes: anyWhole }),
+      expiryAt: anyWhole,
       sparesFormer: fc.constant(true as const),
       ...asked,
     },
@@ -391,6 +392,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
       seen: anyWhole.map(logIndex),
+      expiryAt: anyWhole,
       mayShorten: fc.constant(true as const),
       ...asked,
     },
@@ -406,6 +408,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     {
       isForGood: fc.constant(true as const),
       agesFrom: anyWhole,
+      expiryAt: anyWhole,
       blobId: anyBlobId,
       mayShorten: fc.constant(true as const),
       needsNoFile: fc.constant(true as const),

@@ -16,10 +16,10 @@ import { sameValue } from "../../catalog/overlay.ts";
 import { type FolderRules, readRules, rulesFor } from "../../catalog/rules.ts";
 import { type Row, readClient, readFileOf } from "../../catalog/tables.ts";
 import type { ClientRecord, FileCommand, FileRecord, Holder, WallMs } from "../../catalog/types.ts";
+import type { AgeClock } from "../../consensus/agreed-time.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { lackingRoom } from "../disk/room.ts";
 import { proposeTogether } from "../together.ts";
-import type { AgeClock } from "./agreed-time.ts";
 import type { FillsOptions } from "./disk-fills.ts";
 import { SteppedRounds } from "./stepped-rounds.ts";
 

@@ -57,6 +57,8 @@ export class ReplicationGroup {
   /** Nodes that begin anew, until they have. */
   readonly #beginning = new Map<NodeId, Promise<void>>();
   readonly #cut = new Set<NodeId>();
+  /** How far ahead the clock is that a node reports; one that is left out reports none. */
+  readonly clockOffsets = new Map<NodeId, number>();
   /** What becomes of a frame on its way: how often it arrives, each time after how many milliseconds. */
   onWire: (from: NodeId, to: NodeId, frame: PeerFrame) => readonly number[] = () => [0];
   /** What arrives in place of a frame. */
@@ -332,6 +334,7 @@ export class ReplicationGroup {
     const { term, last, applied, lostPromises } = replicated.raft();
     const status = nodeStatus(node, {
       build: { version: "1.0.0", level: this.levels.get(node) ?? currentLevel },
+      wallMs: this.clockOffsets.has(node) ? this.clock.wallMs() + (this.clockOffsets.get(node) ?? 0) : undefined,
       term,
       match: last.index,
       applied,

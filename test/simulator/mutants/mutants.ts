@@ -508,7 +508,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/former-versions.ts",
-        from: "keptFor(rules, standing) > 0) && !isLocked(standing, at)) return undefined;",
+        from: "keptFor(rules, standing) > 0) && !isLocked(standing, expiryTime(time))) return undefined;",
         to: "keptFor(rules, standing) > 0)) return undefined;\n  void isLocked;",
       },
     ],
