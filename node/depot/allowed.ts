@@ -4,6 +4,9 @@
  */
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { type FileName, isHidden } from "../catalog/names.ts";
+import { readFile } from "../catalog/tables.ts";
+import type { CatalogView, Command } from "../catalog/types.ts";
+import type { Sight } from "./change.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
 import { fileNotFound } from "./record.ts";
@@ -61,6 +64,36 @@ export function requireWrite(grant: Grant, name: FileName): void {
   // What a door keeps for an upload of this key goes with the upload.
   if (!grant.may(isHidden(name) ? "add" : "write"))
     throw forbidden(grant.may("add") ? "only add new files" : "only read");
+}
+
+/**
+ * restic names each file by the SHA-256 of its bytes, and cannot finish a backup without deleting its lock. So an add-only
+ * key may delete such a lock file, as in the append-only mode of restic's rest-server.
+ */
+const resticLock = /(?:^|\/)locks\/([0-9a-f]{64})$/;
+
+/** Checks a deletion by its name; `removalLimits` checks the rest. @throws likewise */
+export function requireRemoval(grant: Grant, name: FileName): void {
+  if (!grant.may("add") || !grant.reaches(name) || !resticLock.test(name)) requireWrite(grant, name);
+}
+
+/**
+ * The fields that limit a `remove` command to what the key may delete. For an add-only key the log deletes only the
+ * version whose bytes were checked here, and no noncurrent version with it.
+ * @throws likewise
+ */
+export async function removalLimits(
+  catalog: CatalogView,
+  grant: Grant,
+  name: FileName,
+  sight: Sight,
+): Promise<Pick<Extract<Command, { type: "remove" }>, "blobId" | "sparesFormer">> {
+  if (grant.may("write") || isHidden(name)) return {};
+  await sight.confirm();
+  const file = readFile(catalog, grant.clientId, name);
+  if (file === undefined) throw fileNotFound();
+  if (file.blob.sha256 !== resticLock.exec(name)?.[1]) throw forbidden("only add new files");
+  return { blobId: file.blob.blobId, sparesFormer: true };
 }
 
 /** A file leaves no folder of a key, and comes into none. An edit that says nothing only reads. @throws likewise */

@@ -2,7 +2,7 @@ import { invariant } from "../base/invariant.ts";
 import { type FileName, levelOfName } from "../catalog/names.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
-import { requireWrite } from "./allowed.ts";
+import { removalLimits, requireRemoval } from "./allowed.ts";
 import { change, order } from "./change.ts";
 import type { DepotOptions } from "./options.ts";
 import { fileNotFound } from "./record.ts";
@@ -13,11 +13,11 @@ import type { RemovalTerms } from "./types.ts";
  * @throws {DepositoError} `file-not-found`, `precondition-failed`, `no-quorum`
  */
 export async function remove(
-  { replication, clock }: DepotOptions,
+  { replication, clock }: Pick<DepotOptions, "replication" | "clock">,
   name: FileName,
   { ifMatch, ifNoneMatch, needsNoFile, ...terms }: RemovalTerms,
 ): Promise<void> {
-  requireWrite(terms.grant, name);
+  requireRemoval(terms.grant, name);
   const preconditions = { ifMatch, ifNoneMatch };
   const asked = { ...terms, preconditions };
   await change<true>(replication, asked, {
@@ -27,7 +27,8 @@ export async function remove(
       if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
       const { clientId } = terms.grant;
       const command = { type: "remove", clientId, name, preconditions, needsNoFile, at: clock.wallMs() } as const;
-      const outcome = await order(replication, command, asked, sight);
+      const limits = await removalLimits(replication.catalog, terms.grant, name, sight);
+      const outcome = await order(replication, { ...command, ...limits }, asked, sight);
       if (outcome.type === "refused") throw refusalError(outcome);
       invariant(outcome.type === "done", () => `removing ${name}: ${outcome.type}`);
       return true;
