@@ -168,6 +168,15 @@ test("Tidy: a class that implements a record with getters guards against being s
   );
 });
 
+test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, unless the change is no client's", () => {
+  const others =
+    /^node\/depot\/(propose|many\/batch-orders|order-once|clients|client-terms|members|key-uses|seal-anew|signers)\.ts$/;
+  assert.deepEqual(
+    findings(/\.propose\(/, (path) => path.startsWith("node/depot/") && !others.test(path)),
+    [],
+  );
+});
+
 test("Tidy: no test is left alone or left out", () => {
   const narrowed = /\b(test|it|describe|suite)\.(only|skip|todo)\(/;
   assert.deepEqual(

@@ -74,7 +74,12 @@ export function nameBefore(name: FileName): FileName | undefined {
   return name.startsWith(formerMark) ? (name.slice(formerMark.length, -1 - versionDigits) as FileName) : undefined;
 }
 
-/** The same in UTF-8: where the name stands that a file has, or had before it became a former version. */
+/** The version that `formerName` was given. */
+export function versionIn(formerName: FileName): Version {
+  return (Number.MAX_SAFE_INTEGER - Number.parseInt(formerName.slice(-versionDigits), 16)) as Version;
+}
+
+/** The same as `nameBefore` in UTF-8: where the name stands that a file has, or had before it became a former version. */
 export function nameBytesBefore({ bytes, from, to }: Stretch): Stretch {
   const isFormer = bytes[from] === hiddenMark.charCodeAt(0);
   return isFormer ? { bytes, from: from + formerMark.length, to: to - 1 - versionDigits } : { bytes, from, to };

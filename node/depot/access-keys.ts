@@ -13,6 +13,7 @@ import { type Grant, hashOf } from "./grant.ts";
 import { KeyUses } from "./key-uses.ts";
 import type { DepotOptions } from "./options.ts";
 import { type AskedSetting, orderOnce } from "./order-once.ts";
+import { proposeAs } from "./propose.ts";
 import type { Signers } from "./signers.ts";
 import type { Asked, Credentials } from "./types.ts";
 import { usage } from "./usage.ts";
@@ -75,14 +76,13 @@ async function addKey(
   if ((await keysOf(replication.catalog, grant)).length >= mostKeys)
     throw new DepositoError("limit-reached", `the client has ${mostKeys} keys: remove some`);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(chance);
-  const { clientId, provenBy } = grant;
+  const { clientId } = grant;
   const secret = credentials?.secret ?? newSecret(chance);
   const facts = { ...key, keyId, clientId, secretHash: hashOf(secret), ...(await signers.seal(keyId, secret)) };
-  const outcome = await replication.propose({
+  const outcome = await proposeAs(grant, replication, {
     type: "add-key",
     ...facts,
     at: clock.wallMs(),
-    provenBy,
     asker: { hasLeft },
   });
   if (outcome.type === "refused") {
@@ -101,11 +101,11 @@ async function removeKey(
   asked: AskedSetting = {},
 ): Promise<void> {
   requireWhole(grant, "manage keys");
-  const { clientId, provenBy } = grant;
+  const { clientId } = grant;
   const { catalog } = replication;
   if (asked.commands?.former(catalog)?.type === "done") return;
   if (readAccessKey(catalog, keyId)?.clientId !== clientId) throw keyNotFound(keyId);
-  const outcome = await orderOnce(replication, { type: "remove-key", clientId, keyId, provenBy }, asked);
+  const outcome = await orderOnce(replication, { type: "remove-key", clientId, keyId }, asked, grant);
   if (outcome.type === "refused") throw refusalError(outcome);
 }
 

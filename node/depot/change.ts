@@ -14,6 +14,7 @@ import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
 import type { Command, Outcome, Preconditions } from "../catalog/types.ts";
 import type { Replication } from "../consensus/types.ts";
+import { proposeAs } from "./propose.ts";
 import type { FormerAnswer } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
@@ -156,12 +157,7 @@ export async function order(
   if (id !== undefined && indexOfCommand(replication.catalog, id) !== undefined) throw new DecidedElsewhere();
   const kept = id === undefined ? {} : { keepsAnswer: true as const };
   const possible = possibleAt(readLevel(replication.catalog), command);
-  const outcome = await (batch ?? replication).propose({
-    ...possible,
-    ...kept,
-    provenBy: grant.provenBy,
-    asker: { hasLeft, id },
-  });
+  const outcome = await proposeAs(grant, batch ?? replication, { ...possible, ...kept, asker: { hasLeft, id } });
   // One of a given id may have been decided long ago, and is answered as it was then.
   if (id === undefined && !isOutdated(outcome, preconditions)) sight.decided();
   if (!mayAnswer(outcome, possible)) throw new DecidedElsewhere();

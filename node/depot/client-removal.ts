@@ -9,10 +9,16 @@ import { hiddenMark } from "../catalog/names.ts";
 import { type Row, readClient, readLevel } from "../catalog/tables.ts";
 import type { ClientRecord, Command, FileCommand } from "../catalog/types.ts";
 import { type PacedCatalog, pagesOfRows } from "../upkeep/holder/row-pages.ts";
+import type { ChangeListener } from "./applied-changes.ts";
 import { clientNotFound, editClient } from "./client-terms.ts";
 import { LockedFiles } from "./locked-files.ts";
 import type { DepotOptions } from "./options.ts";
+import { proposeReported } from "./propose.ts";
 import type { Asked } from "./types.ts";
+
+export interface ClientRemoval extends Pick<Asked, "hasLeft"> {
+  readonly onChange?: ChangeListener | undefined;
+}
 
 /** A request goes on for so long before it answers how much is left. */
 const longestMs = 2000;
@@ -26,11 +32,11 @@ const longestMs = 2000;
 export async function removeClient(
   options: Pick<DepotOptions, "replication" | "clock"> & PacedCatalog,
   clientId: ClientId,
-  { hasLeft }: Pick<Asked, "hasLeft"> = {},
+  { hasLeft, onChange }: ClientRemoval = {},
 ): Promise<ClientRecord | undefined> {
   const { replication, clock } = options;
   const { catalog } = replication;
-  const order = (command: Command) => replication.propose({ ...command, asker: { hasLeft } });
+  const order = (command: Command) => proposeReported(onChange, replication, { ...command, asker: { hasLeft } });
   const removal = { type: "remove-client", clientId, at: clock.wallMs() } as const;
   const endMs = clock.monotonicMs() + longestMs;
   await replication.barrier();

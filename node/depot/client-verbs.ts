@@ -2,17 +2,16 @@ import type { ClientId } from "../base/ids.ts";
 import type { Pace } from "../base/spare-time.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { ClientRecord } from "../catalog/types.ts";
-import { removeClient } from "./client-removal.ts";
+import { type ClientRemoval, removeClient } from "./client-removal.ts";
 import { clientNotFound } from "./client-terms.ts";
 import type { DepotOptions } from "./options.ts";
-import type { Asked } from "./types.ts";
 
 /** What operators do with clients. */
 export interface ClientVerbs {
   /** @throws {DepositoError} `client-not-found` */
   client(clientId: ClientId): Promise<ClientRecord>;
   /** As `removeClient` of `client-removal.ts`. */
-  removeClient(clientId: ClientId, asked?: Pick<Asked, "hasLeft">): Promise<ClientRecord | undefined>;
+  removeClient(clientId: ClientId, asked?: ClientRemoval): Promise<ClientRecord | undefined>;
 }
 
 type Options = Pick<DepotOptions, "replication" | "clock"> & { readonly pace: Pace };

@@ -7,6 +7,7 @@ import type { PublicName } from "../catalog/publications.ts";
 import { type SecretMark, secretMark } from "../catalog/secret-mark.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "../catalog/types.ts";
+import type { ChangeListener } from "./applied-changes.ts";
 import { mayList, mayRead, type PublicAccess, publicAccess } from "./public-access.ts";
 import type { Credentials } from "./types.ts";
 
@@ -43,6 +44,8 @@ export class Grant {
   readonly provenBy: SecretMark | undefined;
   /** Of a reader without credentials. */
   readonly everyone: PublicAccess | undefined;
+  /** Hears of each change that is made with this grant, which belongs to one request. */
+  onChange: ChangeListener | undefined;
 
   private constructor(
     { client, key }: Pick<SecretRow, "client" | "key">,
@@ -91,9 +94,10 @@ export class Grant {
 
   /** That of the client's own secret: for what its settings say of a request, never for what the request asks. */
   ofClient(): Grant {
-    return this.key === undefined && this.everyone === undefined
-      ? this
-      : new Grant({ client: this.client, key: undefined }, this.provenBy);
+    if (this.key === undefined && this.everyone === undefined) return this;
+    const grant = new Grant({ client: this.client, key: undefined }, this.provenBy);
+    grant.onChange = this.onChange;
+    return grant;
   }
 
   /** Whether it would be given again. */

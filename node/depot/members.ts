@@ -143,7 +143,7 @@ async function change(
   if (key !== undefined) await replication.barrier();
   const commands = key === undefined ? undefined : commandsOfMemberChange(key, [node, ...said]);
   if (commands?.former(replication.catalog) === undefined) {
-    const outcome = await orderOnce(replication, await prepare(), { hasLeft, commands });
+    const outcome = await orderOnce(replication, await prepare(), { hasLeft, commands }, "operator");
     if (outcome.type === "refused") throw refusalError(outcome);
     invariant(outcome.type === "done", () => `${said.join(" ")} of ${node}: ${outcome.type}`);
   }

@@ -7,6 +7,8 @@ import { readLevel } from "../catalog/tables.ts";
 import type { Command, Outcome } from "../catalog/types.ts";
 import { uuidFrom } from "../catalog/uuid-bytes.ts";
 import type { Asker, Replication } from "../consensus/types.ts";
+import type { Grant } from "./grant.ts";
+import { proposeAs } from "./propose.ts";
 import type { RequestCommands } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
@@ -55,10 +57,12 @@ export async function orderOnce(
   replication: Pick<Replication, "catalog" | "propose">,
   command: Setting | MemberCommand,
   { hasLeft, commands }: Pick<Asker, "hasLeft"> & { readonly commands?: Commands | undefined },
+  grant: Grant | "operator",
 ): Promise<Outcome> {
   const former = commands?.former(replication.catalog);
   if (former !== undefined && former.type !== "refused") return former;
   const id = commands?.next();
   const kept = id === undefined ? {} : { keepsAnswer: true as const };
-  return await replication.propose({ ...command, ...kept, asker: { hasLeft, id } });
+  const order = { ...command, ...kept, asker: { hasLeft, id } };
+  return await (grant === "operator" ? replication.propose(order) : proposeAs(grant, replication, order));
 }

@@ -40,11 +40,11 @@ export function publicationVerbs({ replication }: DepotOptions, barrier: SharedB
     async set(grant, folder, change, asked = {}) {
       if (changedPublications(all(grant), folder, change).length > mostFolders)
         throw new DepositoError("limit-reached", `${mostFolders} folders are public: unpublish some`);
-      const { clientId, provenBy } = grant;
+      const { clientId } = grant;
       const standing = [...blocksOf(catalog, clientId, folder)];
       const blocks = change.blocks === undefined && standing.length > 0 ? standing : change.blocks;
-      const command = { type: "set-publication", clientId, folder, ...change, blocks, provenBy } as const;
-      const outcome = await orderOnce(replication, command, asked);
+      const command = { type: "set-publication", clientId, folder, ...change, blocks } as const;
+      const outcome = await orderOnce(replication, command, asked, grant);
       if (outcome.type === "refused") throw refusalOf(refusalError(outcome));
       return all(grant).find((each) => each.folder === folder);
     },

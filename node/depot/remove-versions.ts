@@ -10,6 +10,7 @@ import { LockedFiles } from "./locked-files.ts";
 import { BatchOrders } from "./many/batch-orders.ts";
 import type { ManyCommands } from "./many/many-commands.ts";
 import type { DepotOptions } from "./options.ts";
+import { proposeAllAs } from "./propose.ts";
 import { fileNotFound } from "./record.ts";
 import type { Asked } from "./types.ts";
 import { readVersion } from "./versions.ts";
@@ -66,9 +67,9 @@ async function removeFormer(
 ): Promise<void> {
   if (files.length === 0) return;
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
-  const terms = { preconditions, at: clock.wallMs(), provenBy: grant.provenBy, asker: { hasLeft } };
+  const terms = { preconditions, at: clock.wallMs(), asker: { hasLeft } };
   const removals = files.map(({ clientId, name }) => ({ type: "remove", clientId, name, ...terms }) as const);
   // Another request may have removed it.
-  for (const outcome of await new BatchOrders(replication, commands).all(removals))
+  for (const outcome of await proposeAllAs(grant, new BatchOrders(replication, commands), removals))
     if (outcome.type === "refused" && outcome.code !== "file-not-found") throw refusalError(outcome);
 }

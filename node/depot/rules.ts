@@ -101,12 +101,12 @@ async function replaceRules(
   change: (all: readonly FolderRules[]) => readonly FolderRules[],
   asked: AskedSetting = {},
 ): Promise<void> {
-  const { clientId, provenBy } = grant;
+  const { clientId } = grant;
   for (;;) {
     const standing = rulesOf(options, grant);
     const rules = withinLimits(change(standing), standing);
-    const command = { type: "replace-rules", clientId, seen: markOfRules(standing), rules, provenBy } as const;
-    const outcome = await orderOnce(options.replication, command, asked);
+    const command = { type: "replace-rules", clientId, seen: markOfRules(standing), rules } as const;
+    const outcome = await orderOnce(options.replication, command, asked, grant);
     if (outcome.type !== "refused") return;
     // This node has applied by now what it had not seen.
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
@@ -121,9 +121,9 @@ async function setRules(
   asked: AskedSetting = {},
 ): Promise<FolderRules> {
   rulesAfter(options, grant, folder, change);
-  const { clientId, provenBy } = grant;
-  const command = { type: "set-rules", clientId, folder, ...change, provenBy } as const;
-  const outcome = await orderOnce(options.replication, command, asked);
+  const { clientId } = grant;
+  const command = { type: "set-rules", clientId, folder, ...change } as const;
+  const outcome = await orderOnce(options.replication, command, asked, grant);
   if (outcome.type === "refused") throw refusalError(outcome);
   return rulesOf(options, grant).find((each) => each.folder === folder) ?? { folder };
 }

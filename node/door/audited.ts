@@ -1,5 +1,7 @@
+import { maxNameBytes } from "../catalog/names.ts";
+import type { Change, ChangeListener } from "../depot/applied-changes.ts";
 import type { AuditLog } from "./audit-log.ts";
-import { type ConcernedFile, type Exchange, fileNameOf, type Outcome, type Reply } from "./exchange.ts";
+import { type Audit, type ConcernedFile, type Exchange, fileNameOf, type Outcome, type Reply } from "./exchange.ts";
 
 const reading = /^(?:GET|HEAD|OPTIONS)$/;
 /** Refused for who asked, or how often. */
@@ -8,22 +10,57 @@ const turnedAway: readonly number[] = [401, 403, 429];
 const backup = "/v1/cluster/backup";
 
 /**
- * Follows a request for the audit log; the result is called when it has ended. What changes something gets a line, or one for each file,
- * whatever came of it; what only reads gets one where it was turned away, or was a backup.
+ * Writes the audit lines of one request. Each change gets a line when it is applied, so a request for many files holds none back,
+ * and one whose client has left loses none. The request gets a line when it ends, with its status; the change of the file
+ * that it names is part of that line. A read gets one only if it was turned away, or was a backup.
  */
-export function followed(log: AuditLog, exchange: Exchange): () => void {
-  const { request, response, target } = exchange;
-  const { ip: address, method } = request; // a closed connection has no address
-  return () => {
-    const status = response.headersSent ? response.statusCode : 0;
-    const { requestId, route, asker, files = () => filesInPath(exchange) } = response.locals;
-    if (reading.test(method) && route !== backup && !turnedAway.includes(status)) return;
-    const outcome = outcomeOf(response);
-    const facts = { requestId, address, ...asker, method, route, path: target.path, status, outcome };
-    const concerned = files();
-    if (concerned.length === 0) log.note(facts);
-    for (const file of concerned) log.note({ ...facts, ...file });
+export class RequestAudit implements Audit {
+  readonly #log: AuditLog;
+  readonly #exchange: Exchange;
+  /** A closed connection has no address. */
+  readonly #address: string | undefined;
+  readonly #ownChanges = new Map<string, Change>();
+  #hasEnded = false;
+
+  constructor(log: AuditLog, exchange: Exchange) {
+    this.#log = log;
+    this.#exchange = exchange;
+    this.#address = exchange.request.ip;
+  }
+
+  readonly onChange: ChangeListener = (change, isCertain) => {
+    const { name } = change;
+    const isOwn = name !== undefined && !this.#hasEnded && this.#files().some((file) => file.name === name);
+    if (isOwn && isCertain && !this.#ownChanges.has(name)) this.#ownChanges.set(name, change);
+    else this.#note({ outcome: isCertain ? "done" : "broken-off", ...change });
   };
+
+  /** For one file of many that was not changed. Its name may be anything, so it is cut. */
+  notChanged(name: string, outcome: "refused" | "failed" = "refused"): void {
+    this.#note({ outcome, name: name.slice(0, maxNameBytes) });
+  }
+
+  end(): void {
+    const { request, response } = this.#exchange;
+    this.#hasEnded = true;
+    const status = response.headersSent ? response.statusCode : 0;
+    if (reading.test(request.method) && response.locals.route !== backup && !turnedAway.includes(status)) return;
+    const facts = { status, outcome: outcomeOf(response) };
+    const files = this.#files();
+    if (files.length === 0) this.#note(facts);
+    for (const { name } of files) this.#note({ ...facts, name, ...this.#ownChanges.get(name) });
+  }
+
+  #files(): readonly ConcernedFile[] {
+    return this.#exchange.response.locals.files?.() ?? filesInPath(this.#exchange);
+  }
+
+  #note(facts: Readonly<Record<string, unknown>>): void {
+    const { request, response, target } = this.#exchange;
+    const { requestId, route, asker } = response.locals;
+    const { method } = request;
+    this.#log.note({ requestId, address: this.#address, ...asker, method, route, path: target.path, ...facts });
+  }
 }
 
 function outcomeOf({ headersSent, statusCode, writableEnded }: Reply): Outcome {

@@ -39,6 +39,7 @@ export class ClientAccess {
     if (!takePlace(this.#options.shares.clients, everyone ? `everyone ${everyone.name}` : clientId, response))
       throw new DepositoError("too-many-requests", "this client has its share of this node's requests under way");
     if (everyone === undefined) this.#options.depot.noteUse(grant);
+    grant.onChange = response.locals.audit?.onChange;
     response.locals.access = this.#accessOf(grant, response, proveAgain);
   }
 

@@ -2,6 +2,7 @@ import type { Request, Response } from "express";
 import type { Clock } from "../base/clock.ts";
 import type { ClientId } from "../base/ids.ts";
 import { type FileName, parseFileName } from "../catalog/names.ts";
+import type { ChangeListener } from "../depot/applied-changes.ts";
 import type { DoorPace } from "./door-pace.ts";
 import { percentDecode, type RequestTarget } from "./target.ts";
 
@@ -25,8 +26,12 @@ export type Outcome = "done" | "refused" | "failed" | "broken-off";
 /** A file that a request is about. */
 export interface ConcernedFile {
   readonly name: string;
-  /** Left out: that of the request. */
-  readonly outcome?: Outcome;
+}
+
+/** What a request reports to the audit log (`audited.ts`). */
+export interface Audit {
+  readonly onChange: ChangeListener;
+  notChanged(name: string, outcome?: "refused" | "failed"): void;
 }
 
 /** What belongs to a reply, in Express's `locals`. */
@@ -40,8 +45,10 @@ export interface ReplyLocals {
   vary?: string;
   /** For the audit log: set as soon as it is known, also of a request that is refused afterwards. */
   asker?: Asker;
-  /** For the audit log, where the path does not end with the file's name; called when the request has ended. */
+  /** For the audit log, where the path does not end with the file's name. */
   files?: () => readonly ConcernedFile[];
+  /** Left out where the node keeps no audit log. */
+  audit?: Audit;
 }
 
 export type Reply = Response<unknown, ReplyLocals>;

@@ -4,7 +4,7 @@ import { DepositoError } from "../base/errors.ts";
 import type { SharedPlaces } from "../base/shared-places.ts";
 import { addressOf } from "./attempt-limit.ts";
 import type { AuditLog } from "./audit-log.ts";
-import { followed } from "./audited.ts";
+import { RequestAudit } from "./audited.ts";
 import type { ApiOptions, DoorShares } from "./context.ts";
 import type { Exchange, Reply } from "./exchange.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
@@ -83,7 +83,11 @@ export class Requests {
       const status = response.headersSent ? response.statusCode : 0;
       requests?.answered(response.locals.route, request.method, status, (clock.monotonicMs() - beganMs) / 1000);
     });
-    if (audit !== undefined) response.on("close", followed(audit, exchange));
+    if (audit !== undefined) {
+      const lines = new RequestAudit(audit, exchange);
+      response.locals.audit = lines;
+      response.on("close", () => lines.end());
+    }
     protocol.describeToPages(request, response);
     return exchange;
   }

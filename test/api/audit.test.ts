@@ -3,12 +3,15 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { tarEnd, tarHead } from "../../client/tar/write.ts";
+import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
 import { AuditLog } from "../../node/door/audit-log.ts";
 import { startS3Nodes } from "../s3/support/open-door.ts";
 import { S3Client } from "../s3/support/s3-client.ts";
 import { nodeId } from "../support/depot-cluster.ts";
+import { ManualClock } from "../support/manual-clock.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { SteadyClock } from "../support/steady-clock.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
@@ -164,12 +167,139 @@ test("Audit log: names objects of S3 like any file, and each that one request de
     [client, "PUT", "s3 PUT /{bucket}", "photos/", 200, "done"],
     [client, "PUT", "s3 PUT /{bucket}/{key}", "photos/cat", 200, "done"],
   ]);
+  assert.deepEqual(all.slice(2), [
+    [client, "POST", "s3 POST /{bucket}?delete", "photos/cat", undefined, "done"],
+    [client, "POST", "s3 POST /{bucket}?delete", "photos/dog", undefined, "refused"],
+    [client, "POST", "s3 POST /{bucket}?delete", "photos/", 200, "done"],
+    [undefined, "GET", "s3 GET /{bucket}/{key}", "photos/cat", 403, "refused"],
+  ]);
+});
+
+const ofRequest = /^(time|node|requestId|address|client|operator|method|route|path|status)$/;
+
+/** An API with an audit log; `changes` returns the lines about changes that were written since its last call. */
+async function audited(t: TestContext) {
+  const { log, lines } = openLog(t);
+  const clock = new ManualClock();
+  const api = await startApi({ audit: log, clock });
+  const send = (method: "put" | "post" | "patch" | "delete", path: string, body?: string | object) =>
+    api.http[method](path).set("Authorization", api.client.basic).send(body);
+  let seen = 0;
+  const changes = async () => {
+    const all = await lines();
+    const fresh = all.slice(seen).filter(({ change, outcome }) => change !== undefined || outcome === "refused");
+    seen = all.length;
+    return fresh.map((line) => Object.fromEntries(Object.entries(line).filter(([key]) => !ofRequest.test(key))));
+  };
+  await send("patch", "/v1/rules", { folder: "", keepVersionsDays: 1 }).expect(200);
+  await changes();
+  return { ...api, send, changes, clock };
+}
+
+test("Audit log: names each file of a revert, and both names of a move in a batch", async (t) => {
+  const { send, changes, clock } = await audited(t);
+  const { version } = (await send("put", "/v1/files/r/old", "sound")).body;
+  const to = new Date(clock.wallMs()).toISOString();
+  clock.advance(1000);
+  await send("put", "/v1/files/r/old", "spoiled");
+  await send("put", "/v1/files/r/new", "new");
+  await changes();
+  await send("post", "/v1/reverts", { prefix: "r/", to }).expect(200);
+  assert.deepEqual(await changes(), [
+    { outcome: "done", change: "delete", name: "r/new" },
+    { outcome: "done", change: "restore", name: "r/old", version },
+  ]);
+  const moved = await send("post", "/v1/changes", { changes: [{ name: "r/old", edit: { name: "r/moved" } }] });
+  assert.deepEqual(await changes(), [
+    { outcome: "done", change: "move", name: "r/old", to: "r/moved" },
+    { outcome: "done", change: "move", name: "r/moved", from: "r/old", version: moved.body.results[0].version },
+  ]);
+});
+
+test("Audit log: has the ids of keys, the folders of rules, and each version that is deleted", async (t) => {
+  const { send, changes } = await audited(t);
+  const { keyId } = (await send("post", "/v1/keys", { can: "read" })).body;
+  await send("delete", `/v1/keys/${keyId}`);
+  await send("patch", "/v1/rules", { folder: "logs/", deleteAfterDays: 1 });
+  assert.deepEqual(await changes(), [
+    { outcome: "done", change: "add-key", keyId },
+    { outcome: "done", change: "remove-key", keyId },
+    { outcome: "done", change: "set-rules", folder: "logs/" },
+  ]);
+  const versions = [];
+  for (const text of ["one", "two", "three"]) versions.push((await send("put", "/v1/files/a", text)).body.version);
+  await changes();
+  await send("delete", "/v1/versions/a").expect(204);
   assert.deepEqual(
-    new Set(all.slice(2, 4).map(String)),
-    new Set([
-      [client, "POST", "s3 POST /{bucket}?delete", "photos/cat", 200, "done"].join(),
-      [client, "POST", "s3 POST /{bucket}?delete", "photos/dog", 200, "refused"].join(),
-    ]),
+    await changes(),
+    versions.slice(0, 2).map((version) => ({ outcome: "done", change: "delete-version", name: "a", version })),
   );
-  assert.deepEqual(all.slice(4), [[undefined, "GET", "s3 GET /{bucket}/{key}", "photos/cat", 403, "refused"]]);
+});
+
+test("Audit log: has the version id that S3 deletes, and the version that takes its place", async (t) => {
+  const { log, lines } = openLog(t);
+  const door = await S3Client.open(await startS3Nodes(), 0, {}, undefined, log);
+  await door.ask("PUT", "/photos");
+  const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  await door.ask("PUT", "/photos?versioning", { body });
+  const ids = [];
+  for (const text of ["one", "two"])
+    ids.push((await door.ask("PUT", "/photos/cat", { body: text })).headers["x-amz-version-id"]);
+  await door.ask("DELETE", `/photos/cat?versionId=${String(ids[1])}`);
+  const changes = (await lines()).filter(({ name }) => name === "photos/cat");
+  assert.deepEqual(
+    changes.map(({ change, versionId }) => [change, versionId]),
+    [
+      ["deposit", ids[0]],
+      ["deposit", ids[1]],
+      ["restore", ids[0]],
+      ["delete-version", ids[1]],
+    ],
+  );
+});
+
+test("Audit log: a change is written when it is applied, and one whose outcome is lost says so", async (t) => {
+  const { send, changes, cluster } = await audited(t);
+  for (const name of ["a", "b"]) await send("put", `/v1/files/${name}`, name);
+  await changes();
+  const meanwhile = Promise.withResolvers<Awaited<ReturnType<typeof changes>>>();
+  let batches = 0;
+  cluster.node(0).replication.interfere = async (command, order) => {
+    if (command.type !== "batch" || ++batches === 1) return order();
+    meanwhile.resolve(await changes());
+    order();
+    throw new DepositoError("upload-aborted", "the client went away");
+  };
+  // Two changes of one name are two entries of the log.
+  const batch = [
+    { name: "a", remove: true },
+    { name: "b", edit: {} },
+    { name: "b", remove: true },
+  ];
+  await assert.rejects(send("post", "/v1/changes", { changes: batch }));
+  assert.deepEqual((await meanwhile.promise)[0], { outcome: "done", change: "delete", name: "a" });
+  assert.deepEqual((await changes())[0], { outcome: "broken-off", change: "delete", name: "b" });
+});
+
+test("Audit log: refused entries of an archive with huge names push out no other line", async (t) => {
+  const { http, client, changes } = await audited(t);
+  const names = [...Array(18).fill("n".repeat(1_000_000)), "last"];
+  const heads = names.map((name) => tarHead({ name, sizeBytes: 0, modifiedMs: 0, mode: 0o644, records: new Map() }));
+  const post = http.post("/v1/archive").set({ Authorization: client.basic, "Content-Type": "application/x-tar" });
+  await post.send(Buffer.concat([...heads, tarEnd]));
+  const lines = await changes();
+  assert.equal(lines.length, names.length);
+  assert.deepEqual(
+    lines.filter(({ outcome }) => outcome === "done").map(({ name }) => name),
+    ["last"],
+  );
+  assert.ok(JSON.stringify(lines).length < 50_000);
+});
+
+test("Audit log: names the files of a client that an operator removes", async (t) => {
+  const { http, send, changes, client } = await audited(t);
+  await send("put", "/v1/files/a", "a");
+  await changes();
+  await http.delete(`/v1/clients/${client.clientId}`).set("Authorization", `Bearer ${adminToken}`).expect(200);
+  assert.deepEqual(await changes(), [{ outcome: "done", change: "delete-version", name: "a" }]);
 });

@@ -6,6 +6,7 @@ import { refusalError } from "../../catalog/refusal-error.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import { requireWrite } from "../allowed.ts";
 import type { DepotOptions } from "../options.ts";
+import { proposeAs } from "../propose.ts";
 import type { Asked } from "../types.ts";
 import { findVersion } from "./history.ts";
 import type { VersionId } from "./version-id.ts";
@@ -32,7 +33,7 @@ export async function editVersion(
   { replication, clock }: DepotOptions,
   { grant, hasLeft, commands, name, id, expect, ...terms }: VersionEdit,
 ): Promise<FileRecord | undefined> {
-  const { clientId, provenBy } = grant;
+  const { clientId } = grant;
   requireWrite(grant, name);
   const former = commands?.former(replication.catalog);
   if (former?.type === "edited") return former.record;
@@ -41,7 +42,7 @@ export async function editVersion(
     if (record === undefined) return undefined;
     expect?.(record);
     const command = commands?.next();
-    const outcome = await replication.propose({
+    const outcome = await proposeAs(grant, replication, {
       type: "edit",
       clientId,
       // A former version has a name of its own; the file may be another one by now.
@@ -51,7 +52,6 @@ export async function editVersion(
       contentType: undefined,
       ranking: [],
       at: clock.wallMs(),
-      provenBy,
       ...terms,
       ...(command === undefined ? {} : { keepsAnswer: true }),
       asker: { hasLeft, id: command },

@@ -11,6 +11,7 @@ import { requireWrite, withoutCounts } from "../allowed.ts";
 import { BatchOrders } from "../many/batch-orders.ts";
 import { eachOf } from "../many/one-by-one.ts";
 import type { DepotOptions } from "../options.ts";
+import { proposeAs } from "../propose.ts";
 import { comeBack } from "../revert.ts";
 import type { Asked } from "../types.ts";
 import { findVersion, type NamedFile, nullVersionsOf, versionsOf } from "./history.ts";
@@ -55,7 +56,7 @@ export async function removeVersions(
   removal: VersionsRemoval,
 ): Promise<ReadonlyMap<VersionId, DepositoError>> {
   const { grant, name, hasLeft, commands, batch = replication } = removal;
-  const { clientId, provenBy } = grant;
+  const { clientId } = grant;
   const { catalog } = replication;
   requireWrite(grant, name);
   const former = commands?.former(catalog);
@@ -73,7 +74,7 @@ export async function removeVersions(
       steps.map(({ command }, step) => {
         const id = step === 0 ? commands?.next() : undefined;
         const kept = id === undefined ? {} : { keepsAnswer: true as const };
-        return batch.propose({ ...command, ...kept, provenBy, asker: { hasLeft, id } });
+        return proposeAs(grant, batch, { ...command, ...kept, asker: { hasLeft, id } });
       }),
     );
     if (outcomes.some(isOutdated)) continue;

@@ -4,7 +4,7 @@ import { DepositoError } from "../../../base/errors.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import type { Standings } from "../../../depot/standing.ts";
 import type { ApiOptions } from "../../context.ts";
-import type { ConcernedFile, Exchange } from "../../exchange.ts";
+import type { Exchange } from "../../exchange.ts";
 import { fileBody } from "../../file-body.ts";
 import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
 import { keyOf } from "../../headers/idempotency-key.ts";
@@ -57,8 +57,6 @@ async function receive(
   const body = fileBody(options, exchange);
   const receiver = new ArchiveReceiver(options.depot, asked, { ...common, hasKey: keyOf(request) !== undefined }, body);
   const answer = new LineAnswer(exchange, options.limits.downloadIdleMs);
-  const concerned: ConcernedFile[] = [];
-  if (options.audit !== undefined) response.locals.files = () => concerned;
   let files = 0;
   let refused = 0;
   try {
@@ -68,10 +66,7 @@ async function receive(
       files += lines.length;
       const refusedNow = lines.filter(({ outcome }) => outcome === "refused");
       refused += refusedNow.length;
-      if (options.audit !== undefined)
-        concerned.push(
-          ...lines.map(({ name, outcome }) => ({ name, outcome: outcome === "refused" ? outcome : "done" }) as const),
-        );
+      for (const { name } of refusedNow) response.locals.audit?.notChanged(name);
       await answer.say(lines);
     }
     answer.end(200, { files, refused });

@@ -54,8 +54,7 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
         if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
         return resultOf({ standing }, name, result.answer);
       });
-      response.locals.files = () =>
-        results.map(({ name, outcome }) => ({ name, outcome: outcome === "refused" ? outcome : "done" }));
+      for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.notChanged(name);
       sendLongJson(exchange, { results } satisfies ChangesAnswer);
     },
   };

@@ -86,7 +86,9 @@ export function clientsRoutes({ depot, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange) {
         const clientId = clientIdOf(exchange);
-        const left = await depot.removeClient(clientId, { hasLeft: () => exchange.response.destroyed });
+        const { response } = exchange;
+        const onChange = response.locals.audit?.onChange;
+        const left = await depot.removeClient(clientId, { hasLeft: () => response.destroyed, onChange });
         const { files, bytes } = left ?? { files: 0, bytes: 0 };
         const former = left?.former ?? { files: 0, bytes: 0 };
         const rest = { files: files + former.files, bytes: bytes + former.bytes };

@@ -7,7 +7,6 @@ import type { FileRecord } from "../../../catalog/types.ts";
 import type { FileChange } from "../../../depot/many/types.ts";
 import { parseVersionId, type VersionId } from "../../../depot/s3-versions/version-id.ts";
 import { wholeSecondMs } from "../../conditions.ts";
-import type { ConcernedFile } from "../../exchange.ts";
 import { sendNothing, sendXmlInTime } from "../answer.ts";
 import { editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
 import { noSuchVersion, S3Error, toS3Error } from "../errors.ts";
@@ -162,8 +161,6 @@ async function deleteEach(
   const refusals = await carryOut(options, exchange, wishes, said);
   const errors: XmlFields[] = [];
   const deleted: XmlFields[] = [];
-  const files: ConcernedFile[] = [];
-  exchange.response.locals.files = () => files;
   let wasAnyThere = false;
   for (const [at, object] of objects.entries()) {
     const Key = childText(object, "Key") ?? "";
@@ -173,13 +170,12 @@ async function deleteEach(
     wasAnyThere ||= error === undefined;
     if (error === undefined || hasCode(error, "file-not-found")) {
       deleted.push({ Key, VersionId, ...(await markerIn(options, { ...exchange, key: Key }, wishes[at], VersionId)) });
-      files.push({ name, outcome: "done" });
       continue;
     }
     const known = toS3Error(error);
     if (known === undefined) throw error;
     errors.push({ Key, VersionId, Code: known.code, Message: known.message });
-    files.push({ name, outcome: known.status >= 500 ? "failed" : "refused" });
+    exchange.response.locals.audit?.notChanged(name, known.status >= 500 ? "failed" : "refused");
   }
   if (!wasAnyThere) await requireBucket(options, exchange);
   return { Deleted: isQuiet(document) ? [] : deleted, Error: errors };

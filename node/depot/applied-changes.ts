@@ -1,0 +1,76 @@
+/** Describes a decided command for the audit log, in the names that clients use. */
+import type { BlobId, Version } from "../base/ids.ts";
+import type { KeyId } from "../catalog/access-keys.ts";
+import { originOf } from "../catalog/file-changes.ts";
+import { isHidden, nameBefore, versionIn } from "../catalog/names.ts";
+import type { Command, FileCommand, FileRecord, Outcome } from "../catalog/types.ts";
+
+export interface Change {
+  readonly change:
+    | "deposit"
+    | "edit"
+    | "move"
+    | "restore"
+    | "delete"
+    | "delete-version"
+    | "set-rules"
+    | "set-publication"
+    | "add-key"
+    | "remove-key";
+  readonly name?: string;
+  /** The other name of a move. */
+  readonly from?: string;
+  readonly to?: string;
+  /** As `deposito history` lists it. */
+  readonly version?: Version | undefined;
+  /** As S3 names it. */
+  readonly versionId?: BlobId | undefined;
+  readonly folder?: string;
+  readonly keyId?: KeyId;
+}
+
+/** `isCertain` is false where the outcome of the command was not seen: it may have been applied or not. */
+export type ChangeListener = (change: Change, isCertain: boolean) => void;
+
+/** What the command has changed; with no outcome, what it may have changed. */
+export function changesOf(command: Command, outcome: Outcome | undefined): readonly Change[] {
+  if (outcome?.type === "refused" || outcome?.type === "bytes-needed") return [];
+  if (command.type === "batch") {
+    const results = outcome?.type === "batch" ? outcome.results : [];
+    return command.commands.flatMap((each, at) => changesOf(each, results[at]?.outcome));
+  }
+  if (command.type === "deposit" || command.type === "edit" || command.type === "remove")
+    return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
+  if (command.type === "set-rules" || command.type === "set-publication")
+    return [{ change: command.type, folder: command.folder }];
+  if (command.type === "add-key" || command.type === "remove-key")
+    return [{ change: command.type, keyId: command.keyId }];
+  return command.type === "replace-rules" ? [{ change: "set-rules" }] : [];
+}
+
+function fileChanges(command: FileCommand, record: FileRecord | undefined): readonly Change[] {
+  const name = nameBefore(command.name) ?? command.name;
+  // The parts of unfinished uploads are no files to their client.
+  if (isHidden(name)) return [];
+  const isNoncurrent = name !== command.name;
+  const version = isNoncurrent ? versionIn(command.name) : record && originOf(record).version;
+  const ids = { version, versionId: record?.s3Version === "own" ? record.blob.blobId : undefined };
+  switch (command.type) {
+    case "deposit":
+      return [{ change: "deposit", name, ...ids }];
+    case "remove":
+      return isNoncurrent || command.isForGood === true
+        ? [{ change: "delete-version", name, version, versionId: command.blobId }]
+        : [{ change: "delete", name }];
+    case "edit": {
+      const { newName = command.name, replaces } = command;
+      if (newName === command.name) return [{ change: "edit", name, ...ids }];
+      const deleted = replaces === undefined ? [] : [{ change: "delete-version", name, versionId: replaces } as const];
+      if (isNoncurrent) return [...deleted, { change: "restore", name, ...ids }];
+      return [
+        { change: "move", name, to: newName },
+        { change: "move", name: newName, from: name, ...ids },
+      ];
+    }
+  }
+}
