@@ -1,7 +1,7 @@
 import type { LogIndex } from "../base/ids.ts";
 import { choiceOf, decodeFields, type Fields, fieldsOf, listOf, textOf } from "./fields.ts";
 import { answerKey } from "./keys.ts";
-import { maxNameBytes } from "./names.ts";
+import { maxStoredNameLength } from "./names.ts";
 import type { BatchResult, CatalogView } from "./types.ts";
 
 /** What came of one file. One that was refused is not among them, and its command is decided anew. */
@@ -30,7 +30,7 @@ export function readBatchAnswer(view: CatalogView, index: LogIndex): ReadonlyMap
     const fields = listOf(list);
     const answers = new Map<string, Effect>();
     for (let place = 0; place < fields.length; place += 2)
-      answers.set(textOf(fields[place], maxNameBytes), choiceOf(fields[place + 1], effects));
+      answers.set(textOf(fields[place], maxStoredNameLength), choiceOf(fields[place + 1], effects));
     return answers;
   });
 }

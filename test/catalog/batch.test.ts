@@ -5,7 +5,7 @@ import { hasCode } from "../../node/base/errors.ts";
 import type { CommandId } from "../../node/base/ids.ts";
 import { readBatchAnswer } from "../../node/catalog/batch-answers.ts";
 import { decodeProposal, encodeProposal } from "../../node/catalog/codec.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
+import { formerName, maxNameBytes, parseFileName } from "../../node/catalog/names.ts";
 import type { Command, FileCommand } from "../../node/catalog/types.ts";
 import {
   ann,
@@ -115,3 +115,15 @@ function factsOf(catalog: TestCatalog): unknown {
     records: records.map((record) => ({ ...record, version: 0, origin: undefined })),
   };
 }
+
+test("Batch: its kept answer is readable when it deleted a version of the longest name", () => {
+  const catalog = new TestCatalog();
+  const name = parseFileName("n".repeat(maxNameBytes));
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "", keepFormerMs: 7 });
+  const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
+  catalog.deposited(deposit("two", 2, [n1], { name }));
+  const removal = { ...(remove() as FileCommand), name: formerName(name, record.version) };
+  const index = catalog.next;
+  catalog.apply({ type: "batch", commands: [removal], keepsAnswer: true });
+  assert.deepEqual([...(readBatchAnswer(catalog, index) ?? [])], [[removal.name, "done"]]);
+});
