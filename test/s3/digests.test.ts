@@ -22,7 +22,7 @@ test("S3: the digests of RFC 9530 are checked, of objects, parts and documents",
       const put = (stated: string) =>
         door.ask("PUT", path, { headers: { [field]: `sha-256=:${hashed("sha256", stated)}:` }, body });
       assert.equal((await put("other")).status, 400, `${field} of ${path}`);
-      assert.equal((await put(body)).status, path.endsWith("?tagging") ? 204 : 200);
+      assert.equal((await put(body)).status, 200);
     }
 });
 

@@ -721,7 +721,7 @@ test("S3: a bucket has tags of its own, and keeps them until they are taken away
   };
   assert.deepEqual(await tags(), [404, "NoSuchTagSet"]);
   for (const value of ["a", "b"]) {
-    assert.equal((await ask("PUT", "/tagged?tagging", { body: tagging(value) })).status, 204);
+    assert.equal((await ask("PUT", "/tagged?tagging", { body: tagging(value) })).status, 200);
     assert.equal((await ask("PUT", "/tagged")).status, 200);
     assert.deepEqual(await tags(), [200, value]);
   }
@@ -735,7 +735,7 @@ test("S3: a bucket has tags of its own, and keeps them until they are taken away
 test("S3: a file that stands in the place of a bucket's mark keeps its bytes", async () => {
   await cluster.deposit(0, "diary/", Buffer.from("a day"));
   const body = "<Tagging><TagSet><Tag><Key>team</Key><Value>a</Value></Tag></TagSet></Tagging>";
-  assert.equal((await ask("PUT", "/diary?tagging", { body })).status, 204);
+  assert.equal((await ask("PUT", "/diary?tagging", { body })).status, 200);
   assert.deepEqual(elements((await ask("GET", "/diary?tagging")).text, "Value"), ["a"]);
   assert.equal((await ask("DELETE", "/diary?tagging")).status, 204);
   assert.equal((await ask("DELETE", "/diary")).status, 409);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { parsePolicy } from "../../node/door/s3/form/policy.ts";
 import { readForm } from "../../node/door/s3/form/read-form.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { refusedWith, uploadIdOf } from "./support/answers.ts";
@@ -139,4 +140,23 @@ test("S3 form: its file may be longer than what may come before it", async () =>
   const answer = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
   assert.equal(answer.status, 204, answer.text);
   assert.ok(Number((await door.ask("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
+});
+
+test("S3 form: a condition whose value is no text or number is refused", async () => {
+  for (const value of [[], {}, { toString: 1 }]) {
+    const { text } = await post({ key: "any" }, { conditions: [{ bucket: "photos" }, ["starts-with", "$key", value]] });
+    assert.match(text, /InvalidPolicyDocument/, JSON.stringify(value));
+  }
+});
+
+test("S3 form: of several ranges for the size, each holds", async () => {
+  const conditions = [{ bucket: "photos" }, ["content-length-range", 0, 2], ["content-length-range", 0, 100]];
+  assert.match((await post({ key: "ranges" }, { conditions })).text, /EntityTooLarge/);
+});
+
+test("S3 form: a policy with an unknown or repeated field is refused", () => {
+  for (const more of ['"condition":[]', '"conditions":[]']) {
+    const policy = btoa(`{"expiration":"2030-01-01T00:00:00Z","conditions":[{"key":"a"}],${more}}`);
+    assert.throws(() => parsePolicy(policy, 0), refusedWith("InvalidPolicyDocument"), more);
+  }
 });

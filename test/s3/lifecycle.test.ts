@@ -4,9 +4,10 @@ import type { AllRules } from "../../client/folder-rules.ts";
 import type { ReplicaCount } from "../../node/base/ids.ts";
 import { changedRules, type FolderRules } from "../../node/catalog/rules.ts";
 import { S3Error } from "../../node/door/s3/errors.ts";
+import { lifecycleDocument } from "../../node/door/s3/lifecycle/document.ts";
 import { toldRules, withConfiguration } from "../../node/door/s3/lifecycle/folder-rules.ts";
 import { readRules } from "../../node/door/s3/lifecycle/read-rules.ts";
-import { parseXml } from "../../node/door/s3/xml.ts";
+import { parseXml } from "../../node/door/s3/xml-reader.ts";
 import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
 import { elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
@@ -27,7 +28,7 @@ const documentOf = (...rules: readonly string[]) =>
 /** The rules of a client after a configuration was put; without rules it is taken away. */
 function put(all: readonly FolderRules[], ...rules: readonly string[]): readonly FolderRules[] {
   if (rules.length === 0) return withConfiguration(all, "b/", undefined);
-  const read = readRules(parseXml(documentOf(...rules), "LifecycleConfiguration"), "b/", settings);
+  const read = readRules(parseXml(documentOf(...rules), lifecycleDocument), "b/", settings);
   return withConfiguration(all, "b/", { rules: read });
 }
 /** Without the text of the configuration itself. */
@@ -259,7 +260,7 @@ test("S3: a bucket stays with its settings when the lifecycle has ended all obje
   const { cluster, door } = await openDoor();
   await door.ask("PUT", "/cache");
   const tags = "<Tagging><TagSet><Tag><Key>team</Key><Value>web</Value></Tag></TagSet></Tagging>";
-  assert.equal((await door.ask("PUT", "/cache?tagging", { body: tags })).status, 204);
+  assert.equal((await door.ask("PUT", "/cache?tagging", { body: tags })).status, 200);
   await door.ask("PUT", "/cache/old", { body: "1" });
   await door.ask("PUT", "/cache/folder/", { body: "" });
   await cluster.deposit(0, "unmarked/old", Buffer.from("1"));
@@ -312,4 +313,24 @@ test("S3: a rule of 36,500 days is read as it was put, and ends with its lifecyc
     assert.deepEqual(idsOf(all), ["century"]);
     assert.deepEqual(put(all), []);
   }
+});
+
+test("S3: the work of a lifecycle grows with the number of folders, not with its square", (t) => {
+  const comparisons = (count: number) => {
+    // Exceptions to the bucket's rule: they all go with it.
+    const exceptions = Array.from({ length: count }, (_, at) => ({
+      folder: `b/${1000 + at}/`,
+      removeAfterMs: 9 * dayMs,
+    }));
+    const all = [{ folder: "b/", removeAfterMs: dayMs }, ...exceptions];
+    const rules = exceptions.map(({ folder }) => rule(`new${folder}`, days(1)));
+    const spies = [t.mock.method(String.prototype, "startsWith"), t.mock.method(Buffer, "compare")];
+    const ids = idsOf(put(all, ...rules));
+    const calls = spies.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+    t.mock.restoreAll();
+    assert.equal(ids.length, count);
+    return calls;
+  };
+  const [few, many] = [comparisons(8), comparisons(32)];
+  assert.ok(many < 8 * few, `${few} comparisons for 8 folders, ${many} for 32`);
 });

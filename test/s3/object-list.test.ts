@@ -8,7 +8,8 @@ import { tagOf } from "../../node/door/s3/object-facts.ts";
 import { objectList } from "../../node/door/s3/object-list.ts";
 import { lastModified } from "../../node/door/s3/operations/list-objects.ts";
 import { encodingIn } from "../../node/door/s3/page-query.ts";
-import { childText, parseXml } from "../../node/door/s3/xml.ts";
+import { parseXml } from "../../node/door/s3/xml-reader.ts";
+import { documentShape, group, list, text } from "../../node/door/s3/xml-shape.ts";
 import { anyFile } from "../catalog/arbitraries.ts";
 
 /** Times have a date, and tags no more than hexadecimal digits. */
@@ -27,6 +28,9 @@ const how = {
   keyAt: 0,
   defaultReplicas: 3,
 } as const;
+const columns = ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"];
+const contents = group(Object.fromEntries([...columns, "ChecksumType", "StorageClass"].map((name) => [name, text()])));
+const listShape = documentShape("List", { Contents: list(contents, 8) });
 
 test("S3: a list tells of each object what an answer to its reader says", () => {
   fc.assert(
@@ -36,8 +40,8 @@ test("S3: a list tells of each object what an answer to its reader says", () => 
       const objects = areRows ? files.map(rowOf) : files;
       const document = objectList({ ...how, objects, escaping: encodingIn(new Map()).escaping }).toString();
       assert.deepEqual(
-        parseXml(document.replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd"), "List").children.map((object) =>
-          ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"].map((name) => childText(object, name)),
+        (parseXml(document.replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd"), listShape).Contents ?? []).map((object) =>
+          columns.map((name) => object[name]),
         ),
         files.map((file) => [
           file.name.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd"),

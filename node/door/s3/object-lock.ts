@@ -15,6 +15,8 @@ const untilField = "x-amz-object-lock-retain-until-date";
 const holdField = "x-amz-object-lock-legal-hold";
 const modes = { GOVERNANCE: "governance", COMPLIANCE: "compliance" } as const;
 
+export const insteadOfEventHolds = "set a legal hold, and a retention before you release it";
+
 /** Undefined where it is none. */
 export function modeOf(text: string | undefined): Retention["mode"] | undefined {
   return text !== undefined && Object.hasOwn(modes, text) ? modes[text as keyof typeof modes] : undefined;

@@ -11,8 +11,9 @@ import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket
 import { getBucketLock, putBucketLock } from "./operations/bucket-lock.ts";
 import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket-policy.ts";
 import { deleteWebsite, getWebsite, putWebsite } from "./operations/bucket-website.ts";
-import { createBucket, deleteBucket, getLocation, headBucket, listBuckets } from "./operations/buckets.ts";
+import { deleteBucket, getLocation, headBucket, listBuckets } from "./operations/buckets.ts";
 import { copyObject } from "./operations/copy-object.ts";
+import { createBucket } from "./operations/create-bucket.ts";
 import { deleteObject, deleteObjects } from "./operations/delete-objects.ts";
 import { getObject } from "./operations/get-object.ts";
 import { ownershipControls, publicAccessBlock, switchedOff } from "./operations/kept-setting.ts";
@@ -46,6 +47,12 @@ interface ChosenOperation {
   readonly run: Operation;
 }
 
+/** Headers that `refuseUnmet` refuses everywhere else. */
+const ownHeaders: Readonly<Record<string, readonly string[]>> = {
+  "s3 DELETE /{bucket}/{key}": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
+  "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
+};
+
 const onBucket = routed("/{bucket}", {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
@@ -53,7 +60,7 @@ const onBucket = routed("/{bucket}", {
   "GET location": getLocation,
   "GET uploads": listUploads,
   "HEAD ": headBucket,
-  "PUT ": guarded(createBucket),
+  "PUT ": createBucket,
   "DELETE ": deleteBucket,
   "POST delete": deleteObjects,
   "GET acl": getAcl,
@@ -127,7 +134,11 @@ function routed(path: string, operations: Operations): ReadonlyMap<string, Chose
     Object.entries(operations).map(([asked, run]) => {
       const [method, subresource] = asked.split(" ");
       const route = `s3 ${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
-      return [asked, { route, run }];
+      const checked: Operation = async (options, exchange) => {
+        refuseUnmet(exchange.request.headers, ownHeaders[route]);
+        await run(options, exchange);
+      };
+      return [asked, { route, run: method === "GET" || method === "HEAD" ? run : checked }];
     }),
   );
 }
@@ -151,11 +162,8 @@ export function isSubresource(name: string): boolean {
 
 function guarded(operation: Operation): Operation {
   return async (options, exchange) => {
-    refuseUnmet(exchange.request.headers);
-    if (exchange.key !== "") {
-      allowLock(options, exchange, exchange.request.headers);
-      await allowPublic(options, exchange, exchange.request.headers);
-    }
+    allowLock(options, exchange, exchange.request.headers);
+    await allowPublic(options, exchange, exchange.request.headers);
     await operation(options, exchange);
   };
 }

@@ -4,19 +4,34 @@ import { UploadBody } from "../upload-body.ts";
 import { S3Error } from "./errors.ts";
 import type { S3Exchange, S3Options } from "./exchange.ts";
 import { digestsBeside, ObjectBody } from "./object-body.ts";
-import { readXml, type XmlElement } from "./xml.ts";
+import type { RightsCheck } from "./rights.ts";
+import { xmlReader } from "./xml-reader.ts";
+import type { DocumentShape, Parsed } from "./xml-shape.ts";
 
 const maxDocumentBytes = 4 * 1024 * 1024;
 
 /** A shorter document waits for no memory. */
 const shortBytes = 64 * 1024;
 
-/** The XML that a request brings, parsed as it comes. @throws {S3Error} `MalformedXML`, and what the body fails with */
-export async function readDocument(options: S3Options, exchange: S3Exchange, root: string): Promise<XmlElement> {
+export function hasBody({ headers }: S3Exchange["request"]): boolean {
+  return (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
+}
+
+/**
+ * The XML of a request. Rights are checked before any of it is read, and its shape while it arrives.
+ * @throws what `requireRights`, `xmlReader` and the body fail with
+ */
+export async function readDocument<Of extends DocumentShape>(
+  options: S3Options,
+  exchange: S3Exchange,
+  shape: Of,
+  requireRights: RightsCheck,
+): Promise<Parsed<Of>> {
+  requireRights(exchange);
   const { grant, response, long } = exchange;
   const bytes = memoryFor(exchange.request);
   if (bytes > 0) await long.enter(grant.clientId, response, bytes);
-  const reader = readXml(root);
+  const reader = xmlReader(shape);
   for await (const text of textOf(options, exchange)) {
     await exchange.pace.next();
     reader.write(text);
@@ -25,11 +40,18 @@ export async function readDocument(options: S3Options, exchange: S3Exchange, roo
 }
 
 /** The text that a request brings where S3 takes no XML. @throws likewise */
-export async function readText(options: S3Options, exchange: S3Exchange): Promise<string> {
+export async function readText(
+  options: S3Options,
+  exchange: S3Exchange,
+  maxLength: number,
+  requireRights: RightsCheck,
+): Promise<string> {
+  requireRights(exchange);
   let text = "";
   for await (const piece of textOf(options, exchange)) {
     text += piece;
-    if (text.length > shortBytes) throw new S3Error("InvalidRequest", `it may have ${shortBytes} characters at most`);
+    if (text.length > maxLength)
+      throw new S3Error("InvalidRequest", `the document may have at most ${maxLength} characters`);
   }
   return text;
 }

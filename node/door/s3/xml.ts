@@ -1,6 +1,3 @@
-import { SaxesParser } from "saxes";
-import { S3Error } from "./errors.ts";
-
 /** The content of an element: text, elements by name, or a list for an element that comes several times. */
 export type XmlContent = string | number | boolean | undefined | XmlFields | readonly (string | number | XmlFields)[];
 export interface XmlFields {
@@ -65,69 +62,4 @@ export function escapeXml(text: string): string {
   return special.test(text)
     ? text.replace(everySpecial, (character) => entities[character] ?? `&#x${character.charCodeAt(0).toString(16)};`)
     : text;
-}
-
-/** An element as it was read, without its namespace. */
-export interface XmlElement {
-  readonly name: string;
-  readonly children: readonly XmlElement[];
-  /** Of the element itself. */
-  readonly text: string;
-}
-
-const maxDepth = 16;
-/** More than twice what the longest request needs, which completes an upload of 10,000 parts. */
-const maxElements = 100_000;
-
-/**
- * Reads a document that must have `root`. There are no entities but XML's own, and no DOCTYPE to bring others.
- * @throws {S3Error} `MalformedXML`
- */
-export function parseXml(document: string, root: string): XmlElement {
-  const reader = readXml(root);
-  reader.write(document);
-  return reader.end();
-}
-
-/** The same for a document that comes in pieces: a long one takes some tenths of a second, and there are others to be answered. */
-export function readXml(root: string): { readonly write: (piece: string) => void; readonly end: () => XmlElement } {
-  const open: { name: string; children: XmlElement[]; text: string }[] = [];
-  let found: XmlElement | undefined;
-  let count = 0;
-  const refuse = (why: string): never => {
-    throw new S3Error("MalformedXML", `the XML is not as it should be: ${why}`);
-  };
-  const parser = new SaxesParser();
-  parser.on("error", (error) => refuse(error.message));
-  parser.on("doctype", () => refuse("a DOCTYPE is not taken"));
-  parser.on("opentag", ({ name }) => {
-    count += 1;
-    if (open.length === maxDepth || count > maxElements)
-      refuse("it has too many elements, or they are nested too deep");
-    open.push({ name: name.slice(name.indexOf(":") + 1), children: [], text: "" });
-  });
-  const addText = (text: string): void => {
-    const current = open.at(-1);
-    if (current !== undefined) current.text += text;
-  };
-  parser.on("text", addText);
-  parser.on("cdata", addText);
-  parser.on("closetag", () => {
-    const closed = open.pop();
-    const parent = open.at(-1);
-    if (parent === undefined) found = closed;
-    else if (closed !== undefined) parent.children.push(closed);
-  });
-  return {
-    write: (piece) => void parser.write(piece),
-    end: () => {
-      parser.close();
-      return found?.name === root ? found : refuse(`${root} is awaited`);
-    },
-  };
-}
-
-/** The text of a child; undefined where there is none. */
-export function childText({ children }: XmlElement, name: string): string | undefined {
-  return children.find((child) => child.name === name)?.text;
 }

@@ -1,4 +1,6 @@
+import { z } from "zod";
 import { S3Error } from "../errors.ts";
+import { parseStrictJson } from "../strict-json.ts";
 
 /** What the owner of a bucket lets a form do; signed, and carried by the form itself. */
 export interface Policy {
@@ -16,59 +18,52 @@ interface Condition {
 
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z$/;
 
+// Not lists or objects: as text, an empty list would be the prefix of everything.
+const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
+const conditionSchema = z.union([z.tuple([scalar, scalar, scalar]), z.record(z.string(), scalar)], {
+  error: "a condition is a list of three texts or numbers, or an object of such values",
+});
+const policySchema = z.strictObject({ expiration: z.string(), conditions: z.array(conditionSchema) });
+
 /** Fields that carry the proof or the file, or what its bytes are held against, and need no condition. */
 const free = /^(?:file|policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*|content-md5|x-amz-checksum-.*)$/;
 
 /** @throws {S3Error} `InvalidPolicyDocument`; `AccessDenied`: it has expired */
 export function parsePolicy(encoded: string, nowMs: number): Policy {
-  const document = parseDocument(encoded);
-  const { expiration, conditions } = document;
-  const expiresMs = isoTime.test(String(expiration)) ? Date.parse(String(expiration)) : Number.NaN;
+  const { data, error } = policySchema.safeParse(parseStrictJson(Buffer.from(encoded, "base64").toString(), invalid));
+  if (data === undefined)
+    throw invalid(`${error.issues[0]?.path.join(".") || "the policy"}: ${error.issues[0]?.message}`);
+  const { expiration, conditions } = data;
+  const expiresMs = isoTime.test(expiration) ? Date.parse(expiration) : Number.NaN;
   if (Number.isNaN(expiresMs)) throw invalid("its expiration is no time");
-  if (!Array.isArray(conditions)) throw invalid("it has no list of conditions");
   if (nowMs > expiresMs) throw new S3Error("AccessDenied", "Invalid according to Policy: Policy expired.");
   let [minBytes, maxBytes] = [0, Number.POSITIVE_INFINITY];
   const read: Condition[] = [];
-  for (const condition of conditions as readonly unknown[]) {
-    if (Array.isArray(condition) && String(condition[0]).toLowerCase() === "content-length-range") {
-      [minBytes, maxBytes] = condition.slice(1).map(sizeOf) as [number, number];
-      if (condition.length !== 3) throw invalid("a content-length-range has two sizes");
+  for (const condition of conditions) {
+    if (Array.isArray(condition) && condition[0].toLowerCase() === "content-length-range") {
+      minBytes = Math.max(minBytes, sizeOf(condition[1]));
+      maxBytes = Math.min(maxBytes, sizeOf(condition[2]));
     } else read.push(...conditionsOf(condition));
   }
   return { conditions: read, minBytes, maxBytes };
 }
 
-function parseDocument(encoded: string): Readonly<Record<string, unknown>> {
-  try {
-    const document: unknown = JSON.parse(Buffer.from(encoded, "base64").toString("utf8"));
-    if (typeof document === "object" && document !== null) return document as Readonly<Record<string, unknown>>;
-  } catch {
-    // Said below.
-  }
-  throw invalid("it is no JSON in Base64");
-}
-
-function sizeOf(value: unknown): number {
+function sizeOf(value: string): number {
   const size = Number(value);
   if (!Number.isSafeInteger(size) || size < 0) throw invalid("a content-length-range has a size that is none");
   return size;
 }
 
-function conditionsOf(condition: unknown): readonly Condition[] {
+function conditionsOf(condition: z.infer<typeof conditionSchema>): readonly Condition[] {
   if (Array.isArray(condition)) {
-    const [how, field, value] = condition as readonly unknown[];
-    const name = String(how).toLowerCase();
-    if (condition.length !== 3 || (name !== "eq" && name !== "starts-with") || !String(field).startsWith("$"))
+    const [how, field, value] = condition;
+    const name = how.toLowerCase();
+    if ((name !== "eq" && name !== "starts-with") || !field.startsWith("$"))
       throw invalid("a condition is neither eq nor starts-with of a $field");
-    return [{ how: name, field: String(field).slice(1).toLowerCase(), value: String(value) }];
+    return [{ how: name, field: field.slice(1).toLowerCase(), value }];
   }
-  if (typeof condition !== "object" || condition === null || Object.keys(condition).length === 0)
-    throw invalid("a condition is empty");
-  return Object.entries(condition).map(([field, value]) => ({
-    how: "eq",
-    field: field.toLowerCase(),
-    value: String(value),
-  }));
+  if (Object.keys(condition).length === 0) throw invalid("a condition is empty");
+  return Object.entries(condition).map(([field, value]) => ({ how: "eq", field: field.toLowerCase(), value }));
 }
 
 function invalid(why: string): S3Error {

@@ -15,10 +15,12 @@ import { tagOf } from "../object-facts.ts";
 import { allowLock } from "../object-lock.ts";
 import { versionIdFields } from "../object-version.ts";
 import { allowPublic } from "../operations/acl.ts";
-import { tagsIn } from "../operations/tagging.ts";
+import { taggingDocument, tagsOf } from "../operations/tagging.ts";
 import { refuseUnmet } from "../operations/unmet-wishes.ts";
+import { mayAddObject } from "../rights.ts";
 import { matches, parseCredential, signPolicy, unsignedPayload } from "../signature.ts";
-import { parseXml, plainDocument } from "../xml.ts";
+import { plainDocument } from "../xml.ts";
+import { parseXml } from "../xml-reader.ts";
 import { checkFields, type Policy, parsePolicy } from "./policy.ts";
 import { type Form, readForm } from "./read-form.ts";
 
@@ -52,6 +54,7 @@ export async function postObject(
   if (key === "") throw new S3Error("InvalidArgument", "Bucket POST must contain a field named 'key'.");
   checkFields(policy, fields);
   await requireBucket(options, { grant, bucket });
+  mayAddObject({ grant, bucket, key });
   const acl = fields.get("acl");
   const said = [
     ["content-type", form.fileType ?? ""],
@@ -64,7 +67,7 @@ export async function postObject(
   await allowPublic(options, { grant, bucket, key, response }, headers);
   const terms = objectTerms(headers, options.settings);
   const tagging = fields.get("tagging");
-  const tagged = tagging === undefined ? {} : { tags: tagsIn(parseXml(tagging, "Tagging")) };
+  const tagged = tagging === undefined ? {} : { tags: tagsOf(parseXml(tagging, taggingDocument).TagSet) };
   const file = whileValid(withinPolicy(form, policy), response);
   // The form around it says how long it is.
   const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };

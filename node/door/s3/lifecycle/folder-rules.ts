@@ -13,18 +13,13 @@ import {
   type FolderRules,
   forEverMs,
   keepsOnlyVersions,
-  type LaterCount,
-  type Rules,
   type RulesChange,
 } from "../../../catalog/rules.ts";
 import { S3Error } from "../errors.ts";
+import { type Kinds, kinds, only, shortest, walkFolders } from "./combine.ts";
 import { configurationOf, type LifecycleConfiguration, type ToldRule, textOfConfiguration } from "./configuration.ts";
 
 export const dayMs = 86_400_000;
-
-const times = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
-const kinds = [...times, "later"] as const;
-type Kinds = Pick<Rules, (typeof kinds)[number]>;
 
 /** All rules of a client, once the bucket whose files' names begin with `bucket` has this configuration; undefined: none. */
 export function withConfiguration(
@@ -34,19 +29,31 @@ export function withConfiguration(
 ): readonly FolderRules[] {
   const former = asked(configurationOf(all, bucket));
   const next = asked(configuration);
-  let rules = all;
-  for (const { folder, keepFormerMs, ...said } of sayable(all, bucket)) {
+  const removals = sayable(all, bucket).map(({ folder, keepFormerMs, ...said }) => {
     // For how long former versions are kept stays where S3 did not say it.
     const isOwn = keepFormerMs !== undefined && former.get(folder)?.keepFormerMs === keepFormerMs;
     const kept = isOwn ? usualKeep(all, bucket, folder) : undefined;
-    rules = changedRules(rules, folder, { ...removing(said), keepFormerMs: kept });
-  }
-  for (const [folder, its] of next) rules = changedRules(rules, folder, its);
-  rules = withoutOthers(rules, bucket, next);
+    return [folder, { ...removing(said), keepFormerMs: kept }] as const;
+  });
+  const rules = withoutOthers(withChanges(all, [...removals, ...next]), bucket, next);
   // Without one, what others have said of former versions would look like S3's.
   const isNeeded = configuration !== undefined || sayable(rules, bucket).length > 0;
   const lifecycle = isNeeded ? textOfConfiguration(configuration ?? { rules: [] }) : null;
   return changedRules(rules, bucket, { lifecycle });
+}
+
+/** `changedRules` for many folders, with one sort for all of them. */
+function withChanges(
+  all: readonly FolderRules[],
+  changes: readonly (readonly [folder: string, change: RulesChange])[],
+): readonly FolderRules[] {
+  const byFolder = new Map<string, readonly FolderRules[]>(all.map((each) => [each.folder, [each]]));
+  for (const [folder, change] of changes)
+    byFolder.set(folder, changedRules(byFolder.get(folder) ?? [], folder, change));
+  return [...byFolder]
+    .map(([folder, rules]) => ({ bytes: Buffer.from(folder), rules }))
+    .sort((one, other) => Buffer.compare(one.bytes, other.bytes))
+    .flatMap(({ rules }) => rules);
 }
 
 /** All rules of a client, once the bucket is gone. What was in it can be had back for as long as others than S3 have said. */
@@ -64,12 +71,14 @@ function withoutOthers(
   bucket: string,
   next: ReadonlyMap<string, Kinds>,
 ): readonly FolderRules[] {
-  for (const { folder, keepFormerMs: _, ...said } of sayable(rules, bucket)) {
-    const others = only(said, (kind) => next.get(folder)?.[kind] === undefined);
-    if (Object.keys(others).length > 0)
-      return withoutOthers(changedRules(rules, folder, removing(others)), bucket, next);
-  }
-  return rules;
+  const removals: (readonly [string, RulesChange])[] = [];
+  walkFolders(inWholeDays(rules, bucket), (folder, combined, [own = { folder }]) => {
+    const isOther = (kind: keyof Kinds) =>
+      kind !== "keepFormerMs" && next.get(folder)?.[kind] === undefined && isDeepStrictEqual(combined[kind], own[kind]);
+    removals.push([folder, removing(only(own, isOther))]);
+    return [only(own, (kind) => !isOther(kind))];
+  });
+  return withChanges(rules, removals);
 }
 
 function removing(rules: Kinds): RulesChange {
@@ -80,21 +89,22 @@ function removing(rules: Kinds): RulesChange {
 export function toldRules(all: readonly FolderRules[], bucket: string): readonly ToldRule[] {
   const configuration = configurationOf(all, bucket);
   const standing = new Map(sayable(all, bucket).map((each) => [each.folder, each]));
-  const isAsSaid = (said: ReadonlyMap<string, Kinds>, folder: string) =>
+  const isAsSaid = (said: Kinds, folder: string) =>
     kinds.every((kind) => {
-      const wanted = said.get(folder)?.[kind];
+      const wanted = said[kind];
       const isOthers = kind === "keepFormerMs" && configuration !== undefined && wanted === undefined;
       return isOthers || isDeepStrictEqual(standing.get(folder)?.[kind], wanted);
     });
   const changed = new Set<string>();
-  let put = configuration?.rules ?? [];
-  // A rule that is not told any more may have shortened the times of those inside it.
-  for (let count = -1; count < changed.size; ) {
-    count = changed.size;
-    const said = shortest(put.flatMap(({ asks }) => asks ?? []));
-    for (const folder of [...said.keys(), ...standing.keys()]) if (!isAsSaid(said, folder)) changed.add(folder);
-    put = put.filter(({ asks }) => asks === undefined || !changed.has(asks.folder));
-  }
+  const stored = configuration?.rules ?? [];
+  const folders = [...standing.keys()].map((folder) => ({ folder }));
+  walkFolders([...stored.flatMap(({ asks }) => asks ?? []), ...folders], (folder, combined, own) => {
+    if (isAsSaid(combined, folder)) return own;
+    changed.add(folder);
+    // A rule that is left out does not shorten the times of those inside it.
+    return [];
+  });
+  const put = stored.filter(({ asks }) => asks === undefined || !changed.has(asks.folder));
   const others = [...standing.values()].filter(({ folder }) => changed.has(folder));
   return [...put.map(({ told }) => told), ...others.map((rules) => ruleFor(rules, bucket))];
 }
@@ -108,36 +118,9 @@ function asked(configuration: LifecycleConfiguration | undefined): ReadonlyMap<s
   throw new S3Error("NotImplemented", `objects can have one Transition, and there are several for ${torn.folder}`);
 }
 
-/**
- * What S3 would do with the files of each folder, but for kinds of which the folder has no rule of its own: those around it decide them.
- * `later` is left out where no single change of the count comes to the same.
- */
-function shortest(rules: readonly FolderRules[]): ReadonlyMap<string, Kinds> {
-  const folders = new Set(rules.map(({ folder }) => folder));
-  return new Map(
-    [...folders].map((folder) => {
-      const holding = rules.filter((each) => folder.startsWith(each.folder));
-      const hasOwn = (kind: keyof Kinds) => rules.some((each) => each.folder === folder && each[kind] !== undefined);
-      const shortestOf = times
-        .filter(hasOwn)
-        .map((kind) => [kind, Math.min(...holding.flatMap((each) => each[kind] ?? []))] as const);
-      const later = hasOwn("later") ? soonest(holding.flatMap((each) => each.later ?? [])) : undefined;
-      return [folder, { ...Object.fromEntries(shortestOf), ...(later && { later }) }] as const;
-    }),
-  );
-}
-
-/** The one that leaves nothing to do for the others: S3 takes the cheaper class. */
-function soonest(all: readonly LaterCount[]): LaterCount | undefined {
-  return all.find((one) => all.every((other) => one.afterMs <= other.afterMs && one.replicas <= other.replicas));
-}
-
 /** The rules of a bucket's folders, as far as S3 can say them. */
 function sayable(all: readonly FolderRules[], bucket: string): readonly (Kinds & Pick<FolderRules, "folder">)[] {
-  const said = asked(configurationOf(all, bucket));
-  const inside = all
-    .filter(({ folder }) => folder.startsWith(bucket))
-    .map(({ folder, ...its }) => ({ folder, ...only(its, (kind) => isSayable(its[kind], said.get(folder)?.[kind])) }));
+  const inside = inWholeDays(all, bucket);
   const meant = shortest(inside);
   return inside
     .map(({ folder, ...its }) => {
@@ -146,9 +129,12 @@ function sayable(all: readonly FolderRules[], bucket: string): readonly (Kinds &
     .filter((each) => Object.keys(each).length > 1);
 }
 
-function only(rules: Kinds, isMeant: (kind: keyof Kinds) => boolean): Kinds {
-  const chosen = kinds.filter((kind) => rules[kind] !== undefined && isMeant(kind));
-  return Object.fromEntries(chosen.map((kind) => [kind, rules[kind]]));
+/** The rules of a bucket's folders, without the times that a lifecycle cannot express. */
+function inWholeDays(all: readonly FolderRules[], bucket: string): readonly (Kinds & Pick<FolderRules, "folder">)[] {
+  const said = asked(configurationOf(all, bucket));
+  return all
+    .filter(({ folder }) => folder.startsWith(bucket))
+    .map(({ folder, ...its }) => ({ folder, ...only(its, (kind) => isSayable(its[kind], said.get(folder)?.[kind])) }));
 }
 
 /** S3 counts whole days, from 1 on where something ends. The longest time means "for ever", unless S3 has `said` it. */
@@ -159,8 +145,8 @@ function isSayable(value: Kinds[keyof Kinds], said: Kinds[keyof Kinds]): boolean
 
 /** For how long former versions are kept where S3 does not say it any more: for ever, where it has switched them on. */
 function usualKeep(all: readonly FolderRules[], bucket: string, folder: string): number | null {
-  const hasVersions = all.some((each) => each.folder === bucket && each.s3Versions !== undefined);
-  return hasVersions && folder === bucket ? forEverMs : null;
+  const hasVersions = folder === bucket && all.some((each) => each.folder === bucket && each.s3Versions !== undefined);
+  return hasVersions ? forEverMs : null;
 }
 
 function ruleFor(

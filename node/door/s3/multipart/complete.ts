@@ -5,6 +5,7 @@ import type { BlobId } from "../../../base/ids.ts";
 import { passingCopy } from "../../../base/passing-bytes.ts";
 import type { Checksum, FileAttributes } from "../../../catalog/attributes.ts";
 import { termsOf } from "../../../catalog/file-terms.ts";
+import { maxFileParts } from "../../../catalog/limits.ts";
 import type { CompletedUpload, FileRecord } from "../../../catalog/types.ts";
 import { RequestCommands } from "../../../depot/request-commands.ts";
 import { sendXmlInTime } from "../answer.ts";
@@ -25,7 +26,9 @@ import { badDigest, statedAlgorithm } from "../object-body.ts";
 import { tagOf } from "../object-facts.ts";
 import { makeVersion, tellVersion } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement, type XmlFields } from "../xml.ts";
+import { mayAddObject } from "../rights.ts";
+import type { XmlFields } from "../xml.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
 import {
   type ClientUploads,
   clientUploads,
@@ -40,6 +43,32 @@ import {
 
 const minPartBytes = 5 * 1024 * 1024;
 
+/** All that S3 has. One that was not kept for a part is refused as a wrong one. */
+const checksumNames = [
+  "CRC32",
+  "CRC32C",
+  "CRC64NVME",
+  "SHA1",
+  "SHA256",
+  "SHA512",
+  "MD5",
+  "XXHASH64",
+  "XXHASH3",
+  "XXHASH128",
+].map((algorithm) => `Checksum${algorithm}`);
+const shortText = text(256);
+const partShape = group<Readonly<Record<string, typeof shortText>>>({
+  PartNumber: shortText,
+  ETag: shortText,
+  ...Object.fromEntries(checksumNames.map((name) => [name, shortText])),
+  // Programs pass these on from ListParts. The ETag already identifies the bytes that they describe.
+  Size: shortText,
+  LastModified: shortText,
+  ChecksumType: shortText,
+});
+const completeDocument = documentShape("CompleteMultipartUpload", { Part: list(partShape, maxFileParts) });
+type PartElement = Parsed<typeof partShape>;
+
 /** What a completion fails with where parts are missing. */
 const withoutParts: readonly S3Code[] = ["NoSuchUpload", "InvalidPart", "NoSuchKey"];
 
@@ -48,14 +77,13 @@ const withoutParts: readonly S3Code[] = ["NoSuchUpload", "InvalidPart", "NoSuchK
  * object is the one that these parts have made.
  */
 export async function completeUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, "CompleteMultipartUpload");
-  await sendXmlInTime(exchange, "CompleteMultipartUploadResult", complete(options, exchange, document));
+  const { Part = [] } = await readDocument(options, exchange, completeDocument, mayAddObject);
+  await sendXmlInTime(exchange, "CompleteMultipartUploadResult", complete(options, exchange, Part));
 }
 
-async function complete(options: S3Options, exchange: S3Exchange, document: XmlElement): Promise<XmlFields> {
+async function complete(options: S3Options, exchange: S3Exchange, named: readonly PartElement[]): Promise<XmlFields> {
   const id = exchange.query.get("uploadId") ?? "";
   const uploads = clientUploads(options, exchange);
-  const named = document.children.filter(({ name }) => name === "Part");
   if (named.length === 0) throw new S3Error("MalformedXML", "at least one part must be named");
   const name = fileNameOf(exchange);
   const { grant } = exchange;
@@ -103,7 +131,7 @@ function withStatedChecksum(upload: Upload, headers: IncomingHttpHeaders): Uploa
 async function objectMadeOf(
   { depot }: S3Options,
   exchange: S3Exchange,
-  named: readonly XmlElement[],
+  named: readonly PartElement[],
 ): Promise<FileRecord | undefined> {
   try {
     const record = await depot.record(exchange.grant, fileNameOf(exchange));
@@ -229,9 +257,9 @@ function checksumOf(
 }
 
 /** The parts that the request names, as they are here. @throws {S3Error} `InvalidPart`, `InvalidPartOrder`, `BadDigest`, `EntityTooSmall` */
-function chooseParts(named: readonly XmlElement[], parts: readonly FileRecord[]): readonly FileRecord[] {
+function chooseParts(named: readonly PartElement[], parts: readonly FileRecord[]): readonly FileRecord[] {
   const known = new Map(parts.map((part) => [numberOfPart(part), part]));
-  const numbers = named.map((element) => Number(childText(element, "PartNumber")));
+  const numbers = named.map((element) => Number(element["PartNumber"]));
   // First, since the last part alone may be small.
   if (numbers.some((number, at) => number <= (numbers[at - 1] ?? 0)))
     throw new S3Error(
@@ -259,15 +287,15 @@ function chooseParts(named: readonly XmlElement[], parts: readonly FileRecord[])
   });
 }
 
-function tagIn(part: XmlElement): string {
-  return (childText(part, "ETag") ?? "").replaceAll('"', "");
+function tagIn(part: PartElement): string {
+  return (part["ETag"] ?? "").replaceAll('"', "");
 }
 
 /** @throws {S3Error} `BadDigest`: a checksum that the request says of a part is not the one that was kept, or none was */
-function refuseOtherChecksums({ children }: XmlElement, { attributes }: FileRecord): void {
+function refuseOtherChecksums(part: PartElement, { attributes }: FileRecord): void {
   const kept = attributes?.checksum;
-  for (const { name, text } of children)
-    if (/^Checksum(?!Type$)/.test(name) && (name !== (kept && checksumElement(kept.algorithm)) || text !== kept?.value))
+  for (const name of checksumNames)
+    if (part[name] && (name !== (kept && checksumElement(kept.algorithm)) || part[name] !== kept?.value))
       throw badDigest(name);
 }
 

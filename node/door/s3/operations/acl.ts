@@ -8,15 +8,29 @@ import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object-facts.ts";
 import { changeAsked, recordAsked } from "../object-version.ts";
 import { changePublication, publicationOf, publishOnce, requireUnblocked } from "../public/bucket-publication.ts";
-import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement } from "../xml.ts";
+import { hasBody, readDocument } from "../read-document.ts";
+import { mayAddObject, mayChangeBucket } from "../rights.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
 
 /** The owner may do everything in any case; everyone may read, or nothing. */
-type Acl = "private" | "public-read";
+export type Acl = "private" | "public-read";
 
 const everyone = "http://acs.amazonaws.com/groups/global/AllUsers";
 const noMore =
   "an ACL lets everyone read (public-read), or nobody else than its client (private): give others a key of their own";
+
+/** S3's limit. */
+const maxGrants = 100;
+const person = { ID: text(), DisplayName: text() };
+const aclDocument = documentShape("AccessControlPolicy", {
+  Owner: group(person),
+  AccessControlList: group({
+    Grant: list(
+      group({ Grantee: group({ ...person, URI: text(), EmailAddress: text() }), Permission: text() }),
+      maxGrants,
+    ),
+  }),
+});
 
 /** One line of an ACL. */
 interface Granted {
@@ -49,10 +63,10 @@ async function isSubjectPublic(options: S3Options, exchange: S3Exchange): Promis
 
 /** PutBucketAcl, by which everyone may list the bucket, and PutObjectAcl, by which everyone may read the object. */
 export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { request, grant } = exchange;
+  const { request } = exchange;
   const wasPublic = await isSubjectPublic(options, exchange);
   refuseBlocked(options, exchange, request.headers);
-  const acl = aclIn(request.headers, grant) ?? (await readAcl(options, exchange));
+  const acl = await readAcl(options, exchange);
   if (exchange.key === "") await changeBucketAcl(options, exchange, acl);
   else {
     const headers = { "x-amz-acl": acl };
@@ -106,12 +120,13 @@ function refuseBlocked(
 /** What the header fields say; undefined: nothing. @throws {S3Error} as `aclOf`, `InvalidArgument` */
 export function aclIn(headers: IncomingHttpHeaders, grant: S3Exchange["grant"]): Acl | undefined {
   const canned = headers["x-amz-acl"];
-  if (canned !== undefined) return cannedAcl(String(canned));
   const granted = Object.entries(headers).flatMap(([field, value]) => {
     const [, permission] = /^x-amz-grant-(.+)$/.exec(field) ?? [];
     return permission === undefined ? [] : grantsIn(permission.replace("-", "_").toUpperCase(), String(value));
   });
-  return granted.length === 0 ? undefined : aclOf(granted, grant);
+  if (granted.length === 0) return canned === undefined ? undefined : cannedAcl(String(canned));
+  if (canned !== undefined) throw givenTwice();
+  return aclOf(granted, grant);
 }
 
 function cannedAcl(canned: string): Acl {
@@ -125,24 +140,41 @@ function cannedAcl(canned: string): Acl {
 /** `id="…", uri="…"` */
 function grantsIn(permission: string, field: string): readonly Granted[] {
   return field.split(",").map((one) => {
-    const [, kind = "", to = ""] = /^\s*(\w+)\s*=\s*"?([^"]*)"?\s*$/.exec(one) ?? [];
+    // No two neighbouring parts of the pattern match spaces: a long run of them would backtrack for minutes.
+    const [, kind = "", to = ""] = /^(\w+)\s*=\s*"?([^"\s]*)"?$/.exec(one.trim()) ?? [];
     if (kind.toLowerCase() === "emailaddress") throw noAddresses();
     return { to, permission };
   });
 }
 
+/** From the headers or from the document. */
 async function readAcl(options: S3Options, exchange: S3Exchange): Promise<Acl> {
-  const policy = await readDocument(options, exchange, "AccessControlPolicy");
-  const list: readonly XmlElement[] = policy.children.find(({ name }) => name === "AccessControlList")?.children ?? [];
-  if (list.length === 0) throw new S3Error("NotImplemented", "the owner of an object cannot be shut out");
-  const granted = list.map((grant) => {
-    const grantee = grant.children.find(({ name }) => name === "Grantee");
-    if (grantee && childText(grantee, "EmailAddress") !== undefined) throw noAddresses();
-    const id = grantee && childText(grantee, "ID");
-    if (id !== undefined && parseClientId(id) === undefined) throw new S3Error("InvalidArgument", "Invalid id");
-    return { to: id ?? (grantee && childText(grantee, "URI")) ?? "", permission: childText(grant, "Permission") ?? "" };
+  const { request, grant, key } = exchange;
+  const ofHeaders = aclIn(request.headers, grant);
+  if (ofHeaders !== undefined && !hasBody(request)) return ofHeaders;
+  // s3cmd repeats the ACL of an object that it has just added, which changes nothing.
+  const document = await readDocument(options, exchange, aclDocument, key === "" ? mayChangeBucket : mayAddObject);
+  const granted = grantsOf(document);
+  if (ofHeaders !== undefined && granted.length > 0) throw givenTwice();
+  if (ofHeaders === undefined && granted.length === 0)
+    throw new S3Error("NotImplemented", "the owner of an object cannot be shut out");
+  const acl = ofHeaders ?? aclOf(granted, grant);
+  if ((document.Owner?.ID || grant.clientId) !== grant.clientId)
+    throw new S3Error("InvalidArgument", "the Owner must be the client whose bucket it is");
+  return acl;
+}
+
+function grantsOf({ AccessControlList }: Parsed<typeof aclDocument>): readonly Granted[] {
+  return (AccessControlList?.Grant ?? []).map(({ Grantee: { ID, URI, EmailAddress } = {}, Permission = "" }) => {
+    if (EmailAddress) throw noAddresses();
+    if (ID && parseClientId(ID) === undefined) throw new S3Error("InvalidArgument", "Invalid id");
+    if (ID && URI) throw new S3Error("MalformedXML", "a Grantee has either an ID or a URI");
+    return { to: ID || URI || "", permission: Permission };
   });
-  return aclOf(granted, exchange.grant);
+}
+
+function givenTwice(): S3Error {
+  return new S3Error("InvalidRequest", "give the ACL in one way only: x-amz-acl, x-amz-grant-* or a document");
 }
 
 /** @throws {S3Error} `NotImplemented`: it says more than there is */

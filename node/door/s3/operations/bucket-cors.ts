@@ -5,12 +5,13 @@ import { sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { readDocument } from "../read-document.ts";
-import type { XmlElement } from "../xml.ts";
+import { mayChangeBucket } from "../rights.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
 import { markedWith, readMark } from "./bucket-mark.ts";
 import { changeSetting, settingIn } from "./kept-setting.ts";
 
 /** What pages of some origins may ask of a bucket; each element by its name in S3's XML. */
-type Rule = z.infer<typeof rulesSchema>[number];
+type Rule = Parsed<typeof ruleShape>;
 
 const elements = ["ID", "AllowedMethod", "AllowedOrigin", "AllowedHeader", "ExposeHeader", "MaxAgeSeconds"] as const;
 const methods = ["GET", "PUT", "HEAD", "POST", "DELETE"];
@@ -18,6 +19,18 @@ const rulesSchema = z.array(z.partialRecord(z.enum(elements), z.array(z.string()
 /** Among the metadata of the file that marks the bucket. */
 const field = "cors-rules";
 const maxLength = 2048;
+/** S3's limit. */
+const maxRules = 100;
+const values = list(text(maxLength), 100);
+const ruleShape = group({
+  ID: list(text(maxLength), 1),
+  AllowedMethod: values,
+  AllowedOrigin: values,
+  AllowedHeader: values,
+  ExposeHeader: values,
+  MaxAgeSeconds: list(text(maxLength), 1),
+});
+const corsDocument = documentShape("CORSConfiguration", { CORSRule: list(ruleShape, maxRules) });
 
 /** GetBucketCors */
 export async function getBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -29,13 +42,13 @@ export async function getBucketCors(options: S3Options, exchange: S3Exchange): P
 
 /** PutBucketCors */
 export async function putBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, "CORSConfiguration");
-  const rules = document.children.filter(({ name }) => name === "CORSRule").map(ruleIn);
+  const { CORSRule = [] } = await readDocument(options, exchange, corsDocument, mayChangeBucket);
+  const rules = CORSRule.map(ruleIn);
   if (rules.length === 0) throw new S3Error("MalformedXML", "at least one CORSRule is needed");
-  const text = JSON.stringify(rules);
-  if (text.length > maxLength || !/^[ -~]*$/.test(text))
-    throw new S3Error("InvalidRequest", `CORS rules may have ${maxLength} characters in all, and only those of ASCII`);
-  await changeSetting(options, exchange, field, text);
+  const json = JSON.stringify(rules);
+  if (json.length > maxLength)
+    throw new S3Error("InvalidRequest", `CORS rules may have ${maxLength} characters in all`);
+  await changeSetting(options, exchange, field, json);
   sendNothing(exchange, 200);
 }
 
@@ -46,11 +59,14 @@ export async function deleteBucketCors(options: S3Options, exchange: S3Exchange)
   sendNothing(exchange, 204);
 }
 
-function ruleIn({ children }: XmlElement): Rule {
-  const textsOf = (wanted: string) => children.filter(({ name }) => name === wanted).map(({ text }) => text);
-  const given = elements.map((name) => [name, textsOf(name)] as const);
-  const rule: Rule = Object.fromEntries(given.filter(([, texts]) => texts.length > 0));
-  const { AllowedMethod = [], AllowedOrigin = [], AllowedHeader = [] } = rule;
+function ruleIn(element: Rule): Rule {
+  const rule: Rule = Object.fromEntries(elements.flatMap((name) => (element[name] ? [[name, element[name]]] : [])));
+  const unfit = elements.find((name) => rule[name]?.every(fitsHeader) === false);
+  if (unfit !== undefined)
+    throw new S3Error("InvalidRequest", `${unfit} may have only printable ASCII characters, and no line breaks`);
+  const { AllowedMethod = [], AllowedOrigin = [], AllowedHeader = [], MaxAgeSeconds = [] } = rule;
+  if (MaxAgeSeconds.some((seconds) => !/^-?\d*$/.test(seconds.trim())))
+    throw new S3Error("MalformedXML", "MaxAgeSeconds must be a whole number");
   if (AllowedMethod.length === 0 || AllowedOrigin.length === 0)
     throw new S3Error("MalformedXML", "a CORSRule has at least one AllowedMethod and one AllowedOrigin");
   const other = AllowedMethod.find((method) => !methods.includes(method));
@@ -62,7 +78,14 @@ function ruleIn({ children }: XmlElement): Rule {
 }
 
 function rulesIn(mark: Awaited<ReturnType<typeof readMark>>): readonly Rule[] | undefined {
-  return settingIn(mark, field, rulesSchema);
+  // A mark is a file, so its rules need not have passed `ruleIn`. Without a value, a rule allows less.
+  return settingIn(mark, field, rulesSchema)?.map((rule) =>
+    Object.fromEntries(Object.entries(rule).map(([name, texts]) => [name, texts.filter(fitsHeader)])),
+  );
+}
+
+function fitsHeader(value: string): boolean {
+  return /^[ -~]*$/.test(value);
 }
 
 /**

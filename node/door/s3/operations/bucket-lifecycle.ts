@@ -9,9 +9,11 @@ import { S3Error } from "../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
 import { setOnce } from "../invocation.ts";
 import { configurationIn, configurationOf, type LifecycleConfiguration } from "../lifecycle/configuration.ts";
+import { lifecycleDocument } from "../lifecycle/document.ts";
 import { toldRules, withConfiguration, withoutBucket } from "../lifecycle/folder-rules.ts";
 import { readRules } from "../lifecycle/read-rules.ts";
 import { readDocument } from "../read-document.ts";
+import { mayChangeRules } from "../rights.ts";
 import { changeMark } from "./bucket-mark.ts";
 
 /** Terraform waits until it reads what it has sent. */
@@ -32,8 +34,8 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
 
 /** PutBucketLifecycleConfiguration */
 export async function putLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await requireBucket(options, exchange);
-  const document = await readDocument(options, exchange, "LifecycleConfiguration");
+  await requireOwnLifecycle(options, exchange);
+  const document = await readDocument(options, exchange, lifecycleDocument, mayChangeRules);
   const leastSize = exchange.request.headers[sizeField];
   const configuration = {
     rules: readRules(document, prefixOf(exchange.bucket), options.settings),
@@ -47,7 +49,7 @@ export async function putLifecycle(options: S3Options, exchange: S3Exchange): Pr
 
 /** DeleteBucketLifecycle */
 export async function deleteLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await requireBucket(options, exchange);
+  await requireOwnLifecycle(options, exchange);
   await changeLifecycle(options, exchange, undefined);
   sendNothing(exchange, 204);
 }
@@ -60,14 +62,18 @@ export async function endRules({ depot }: S3Options, exchange: S3Exchange): Prom
   if (!isDeepStrictEqual(change(all), all)) await depot.rules.replace(grant, change, setOnce(exchange, "gone"));
 }
 
+async function requireOwnLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
+  if (exchange.bucket === wholeDepot)
+    throw new S3Error("InvalidRequest", `${wholeDepot} has no lifecycle: put that of a bucket, or use deposito rule`);
+  await requireBucket(options, exchange);
+}
+
 async function changeLifecycle(
   { depot }: S3Options,
   exchange: S3Exchange,
   configuration: LifecycleConfiguration | undefined,
 ): Promise<void> {
   const { grant, bucket } = exchange;
-  if (bucket === wholeDepot)
-    throw new S3Error("InvalidRequest", `${wholeDepot} has no lifecycle: put that of a bucket, or use deposito rule`);
   const change = (all: readonly FolderRules[]) => withConfiguration(all, prefixOf(bucket), configuration);
   await depot.rules.replace(grant, change, setOnce(exchange, configuration));
 }

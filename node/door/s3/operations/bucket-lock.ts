@@ -2,15 +2,29 @@ import type { UsualRetention } from "../../../catalog/rules.ts";
 import { sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { lockRules, modeOf } from "../object-lock.ts";
+import { insteadOfEventHolds, lockRules, modeOf } from "../object-lock.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement, type XmlFields } from "../xml.ts";
+import { mayChangeRules } from "../rights.ts";
+import type { XmlFields } from "../xml.ts";
+import { documentShape, group, type Parsed, text, unsupported } from "../xml-shape.ts";
 import { switchVersions } from "./versioning.ts";
 
 const dayMs = 86_400_000;
 /** The mean one, which no number of days comes to: so each is told as it was said. */
 const yearMs = 365.2425 * dayMs;
 const mostYears = 100;
+
+const lockDocument = documentShape("ObjectLockConfiguration", {
+  ObjectLockEnabled: text(),
+  Rule: group({
+    DefaultRetention: group({
+      Mode: text(),
+      Days: text(),
+      Years: text(),
+      DefaultEventHold: unsupported(insteadOfEventHolds),
+    }),
+  }),
+});
 
 /** GetObjectLockConfiguration */
 export async function getBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -32,9 +46,8 @@ function periodOf({ forMs }: UsualRetention): XmlFields {
 
 /** PutObjectLockConfiguration. Locks are there for good: only the usual retention can be taken away again. */
 export async function putBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, "ObjectLockConfiguration");
-  if (childText(document, "ObjectLockEnabled") !== "Enabled")
-    throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
+  const document = await readDocument(options, exchange, lockDocument, mayChangeRules);
+  if (document.ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
   const retention = retentionIn(document);
   await requireBucket(options, exchange);
   if (lockRules(options, exchange).s3Versions !== "enabled")
@@ -47,12 +60,10 @@ export async function putBucketLock(options: S3Options, exchange: S3Exchange): P
 }
 
 /** Undefined: new objects are not locked by themselves. @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod` */
-function retentionIn({ children }: XmlElement): UsualRetention | undefined {
-  const rule = children.find(({ name }) => name === "Rule");
-  const usual = rule?.children.find(({ name }) => name === "DefaultRetention");
-  if (usual === undefined) return undefined;
-  const mode = modeOf(childText(usual, "Mode"));
-  const [days, years] = [childText(usual, "Days"), childText(usual, "Years")];
+function retentionIn({ Rule }: Parsed<typeof lockDocument>): UsualRetention | undefined {
+  if (Rule?.DefaultRetention === undefined) return undefined;
+  const { Mode, Days: days, Years: years } = Rule.DefaultRetention;
+  const mode = modeOf(Mode);
   if (mode === undefined || (days === undefined) === (years === undefined))
     throw new S3Error(
       "MalformedXML",

@@ -1,9 +1,12 @@
 import { hasCode } from "../../../base/errors.ts";
 import type { FileAttributes } from "../../../catalog/attributes.ts";
 import { type FileName, parseFileName } from "../../../catalog/names.ts";
+import type { Preconditions } from "../../../catalog/types.ts";
+import type { Asked } from "../../../depot/types.ts";
 import { S3Error } from "../errors.ts";
 import { askedBy, prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
-import { askedOnce } from "../invocation.ts";
+import { askedOnce, isLaterAttempt } from "../invocation.ts";
+import { unsignedPayload } from "../signature.ts";
 
 // An empty file marks a bucket, and has what the bucket itself is to keep: its tags, and its rules for pages.
 
@@ -44,15 +47,42 @@ export async function changeMark(options: S3Options, exchange: S3Exchange, attri
     });
   } catch (error) {
     if (!hasCode(error, "file-not-found")) throw error;
-    await makeMark(options, exchange, attributes);
+    await depositMark(options, exchange, attributes, { ...askedBy(exchange), ifNoneMatch: undefined });
   }
 }
 
-/** Deposits the file; one that is there keeps what it has where nothing is given. */
-export async function makeMark(
+/** Creates the mark of a new bucket. False: it has one already, which stays as it is. */
+export async function createMark(
+  options: S3Options,
+  exchange: S3Exchange,
+  attributes: FileAttributes,
+): Promise<boolean> {
+  try {
+    await depositMark(options, exchange, attributes, { ...creationOf(exchange), ifNoneMatch: { type: "any" } });
+    return true;
+  } catch (error) {
+    if (hasCode(error, "precondition-failed")) return false;
+    throw error;
+  }
+}
+
+/** Whether an earlier attempt of this request created the mark. It may have failed before the bucket had all its settings. */
+export async function isRetryOfCreation({ depot }: S3Options, exchange: S3Exchange): Promise<boolean> {
+  const { grant, bucket } = exchange;
+  if (!isLaterAttempt(exchange) || bucket === wholeDepot || !grant.isWhole) return false;
+  return (await depot.formerDeposit({ name: markOf(exchange), ...creationOf(exchange) })) !== undefined;
+}
+
+function creationOf(exchange: S3Exchange): Asked {
+  // The signed digest is that of the configuration, not of the mark's bytes.
+  return askedOnce({ ...exchange, payload: unsignedPayload }, { name: markOf(exchange), verb: "deposit" });
+}
+
+async function depositMark(
   { depot }: S3Options,
   exchange: S3Exchange,
-  attributes: FileAttributes | undefined,
+  attributes: FileAttributes,
+  { ifNoneMatch, ...asked }: Asked & Pick<Preconditions, "ifNoneMatch">,
 ): Promise<void> {
   await depot.deposit({
     name: markOf(exchange),
@@ -60,9 +90,9 @@ export async function makeMark(
     declaredBytes: 0,
     declaredSha256: undefined,
     terms: { contentType: "application/x-directory", attributes },
-    preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+    preconditions: { ifMatch: undefined, ifNoneMatch },
     bodyAwaited: false,
-    ...askedBy(exchange),
+    ...asked,
     wantBody: () => undefined,
   });
 }

@@ -7,6 +7,7 @@ import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { publicationOf, publishOnce, requireUnblocked } from "../public/bucket-publication.ts";
 import { parseBucketPolicy, policyOf } from "../public/policy.ts";
 import { readText } from "../read-document.ts";
+import { mayPublish } from "../rights.ts";
 
 /** GetBucketPolicy */
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -22,10 +23,8 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
 /** PutBucketPolicy */
 export async function putBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const policy = await readText(options, exchange);
+  const policy = await readText(options, exchange, maxAttributeLength, mayPublish);
   const { reads, lists } = parseBucketPolicy(policy, exchange.bucket);
-  if (policy.length > maxAttributeLength)
-    throw new S3Error("InvalidRequest", `a policy may have ${maxAttributeLength} characters`);
   requireUnblocked(options, exchange, "BlockPublicPolicy");
   await publishOnce(options, exchange, { reads, lists, policy });
   sendNothing(exchange, 204);

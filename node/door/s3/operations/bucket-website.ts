@@ -3,7 +3,17 @@ import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { publicationOf, publishOnce } from "../public/bucket-publication.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement } from "../xml.ts";
+import { mayPublish } from "../rights.ts";
+import { documentShape, group, text, unsupported } from "../xml-shape.ts";
+
+const maxKeyLength = 1024;
+const redirect = unsupported("let the proxy in front of the nodes redirect");
+const websiteDocument = documentShape("WebsiteConfiguration", {
+  IndexDocument: group({ Suffix: text(maxKeyLength) }),
+  ErrorDocument: group({ Key: text(maxKeyLength) }),
+  RedirectAllRequestsTo: redirect,
+  RoutingRules: redirect,
+});
 
 /** GetBucketWebsite */
 export async function getWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -22,16 +32,13 @@ export async function getWebsite(options: S3Options, exchange: S3Exchange): Prom
 /** PutBucketWebsite. Everyone sees the pages once they may read them. */
 export async function putWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const document = await readDocument(options, exchange, "WebsiteConfiguration");
-  const redirect = document.children.find(({ name }) => /^(?:RedirectAllRequestsTo|RoutingRules)$/.test(name));
-  if (redirect !== undefined)
-    throw new S3Error("NotImplemented", `${redirect.name} is not there: let the proxy in front of the nodes redirect`);
-  const indexPage = textIn(document, "IndexDocument", "Suffix");
-  if (indexPage === undefined || indexPage.includes("/"))
+  const { IndexDocument, ErrorDocument } = await readDocument(options, exchange, websiteDocument, mayPublish);
+  const indexPage = IndexDocument?.Suffix;
+  if (!indexPage || indexPage.includes("/"))
     throw new S3Error("InvalidArgument", "The IndexDocument Suffix is not well formed");
   await publishOnce(options, exchange, {
     indexPage,
-    errorPage: textIn(document, "ErrorDocument", "Key") ?? null,
+    errorPage: ErrorDocument?.Key || null,
   });
   sendNothing(exchange, 200);
 }
@@ -41,9 +48,4 @@ export async function deleteWebsite(options: S3Options, exchange: S3Exchange): P
   await requireBucket(options, exchange);
   await publishOnce(options, exchange, { indexPage: null, errorPage: null });
   sendNothing(exchange, 204);
-}
-
-function textIn({ children }: XmlElement, element: string, name: string): string | undefined {
-  const found = children.find((child) => child.name === element);
-  return (found && childText(found, name)) || undefined;
 }

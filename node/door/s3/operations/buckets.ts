@@ -4,20 +4,16 @@ import type { FileRecord } from "../../../catalog/types.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import type { Depot } from "../../../depot/types.ts";
 import { sendNothing, sendXml } from "../answer.ts";
-import { invalidBucketName, S3Error } from "../errors.ts";
-import { bucketExists, prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
+import { S3Error } from "../errors.ts";
+import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
 import { askedOnce } from "../invocation.ts";
 import { clientUploads, readUploads, removeUpload } from "../multipart/unfinished.ts";
 import { ownerOf } from "../object-facts.ts";
 import { numberIn, readToken, writeToken } from "../page-query.ts";
 import { publicationOf, publishOnce } from "../public/bucket-publication.ts";
-import { readDocument } from "../read-document.ts";
 import type { XmlFields } from "../xml.ts";
-import { aclIn, changeBucketAcl } from "./acl.ts";
 import { endRules } from "./bucket-lifecycle.ts";
-import { makeMark } from "./bucket-mark.ts";
-import { keepOwnership, ownershipIn } from "./kept-setting.ts";
-import { hasVersions, switchVersions } from "./versioning.ts";
+import { hasVersions } from "./versioning.ts";
 
 const region = "us-east-1";
 const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
@@ -80,23 +76,6 @@ async function firstOf(depot: Depot, grant: Grant, prefix: string): Promise<File
 
 function timeOf(ms: number): string {
   return new Date(ms).toISOString();
-}
-
-/** CreateBucket: an empty file marks it. One that is there already is as good. */
-export async function createBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { bucket, request } = exchange;
-  const { "content-length": length = "0", "transfer-encoding": coding } = request.headers;
-  if (!bucketName.test(bucket)) throw invalidBucketName(bucket);
-  const ownership = ownershipIn(request.headers);
-  const acl = aclIn(request.headers, exchange.grant);
-  // The bytes of an object whose key is empty come here, too, and must not seem to be kept.
-  if (length !== "0" || coding !== undefined) await readDocument(options, exchange, "CreateBucketConfiguration");
-  if (!(await bucketExists(options, exchange))) await makeMark(options, exchange, undefined);
-  if (String(request.headers["x-amz-bucket-object-lock-enabled"]).toLowerCase() === "true")
-    await switchVersions(options, exchange, { s3Versions: "enabled", hasLocks: true });
-  if (ownership !== undefined) await keepOwnership(options, exchange, ownership);
-  if (acl !== undefined) await changeBucketAcl(options, exchange, acl);
-  sendNothing(exchange, 200, { Location: `/${bucket}` });
 }
 
 /** HeadBucket */

@@ -16,11 +16,25 @@ import { askedOnce, isLaterAttempt, manyAskedOnce } from "../invocation.ts";
 import { mayShorten } from "../object-lock.ts";
 import { askedVersion, markerFields, markerOf, unlessMissing, versionIn } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, escapeXml, type XmlElement, type XmlFields } from "../xml.ts";
+import { mayChangeSomething } from "../rights.ts";
+import { escapeXml, type XmlFields } from "../xml.ts";
+import { documentShape, flag, group, list, type Parsed, text } from "../xml-shape.ts";
 
 const maxKeys = 1000;
 /** The elements around the key and the id of the version, and why it could not be deleted. */
 const mostBytesOfError = 512;
+
+/** Several times the longest real value. Conditions go into the log, so those of all objects together must stay small. */
+const shortText = text(256);
+const objectShape = group({
+  Key: text(),
+  VersionId: shortText,
+  ETag: shortText,
+  Size: shortText,
+  LastModifiedTime: shortText,
+});
+const deleteDocument = documentShape("Delete", { Object: list(objectShape, maxKeys), Quiet: flag });
+type ObjectElement = Parsed<typeof objectShape>;
 
 /** What must be so of an object for its deletion, besides the usual conditions; undefined: anything. */
 interface Expected {
@@ -135,36 +149,31 @@ function requireExpected(record: FileRecord, { sizeBytes, modifiedAt }: Expected
 
 /** DeleteObjects: up to 1,000 keys of a bucket, of which the answer says each that could not be deleted. */
 export async function deleteObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, "Delete");
-  const objects = document.children.filter(({ name }) => name === "Object");
-  if (objects.length === 0 || objects.length > maxKeys)
-    throw new S3Error(
-      "MalformedXML",
-      `a request deletes 1 to ${maxKeys} objects, and this one names ${objects.length}`,
-    );
-  const repeated = objects.flatMap((object) => ["Key", "VersionId"].map((name) => childText(object, name) ?? ""));
-  const repeatedBytes = repeated.reduce((sum, text) => sum + escapeXml(text).length * 3, 0);
+  const document = await readDocument(options, exchange, deleteDocument, mayChangeSomething);
+  const { Object: objects = [], Quiet: isQuiet = false } = document;
+  if (objects.length === 0) throw new S3Error("MalformedXML", `a request deletes 1 to ${maxKeys} objects`);
+  const repeated = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);
+  const repeatedBytes = repeated.reduce((sum, each) => sum + escapeXml(each).length * 3, 0);
   const longestBytes = repeatedBytes + objects.length * mostBytesOfError;
-  await sendXmlInTime(exchange, "DeleteResult", deleteEach(options, exchange, document, objects), longestBytes);
+  await sendXmlInTime(exchange, "DeleteResult", deleteEach(options, exchange, objects, isQuiet), longestBytes);
 }
 
 async function deleteEach(
   options: S3Options,
   exchange: S3Exchange,
-  document: XmlElement,
-  objects: readonly XmlElement[],
+  objects: readonly ObjectElement[],
+  isQuiet: boolean,
 ): Promise<XmlFields> {
   const wishes: Wish[] = [];
-  for (const object of objects)
-    wishes.push(await wishIn(options, { ...exchange, key: childText(object, "Key") ?? "" }, object));
-  const said = objects.map((object) => [childText(object, "Key"), childText(object, "ETag"), expectedIn(object)]);
+  for (const object of objects) wishes.push(await wishIn(options, { ...exchange, key: object.Key ?? "" }, object));
+  const said = objects.map((object) => [object.Key, object.ETag, expectedIn(object)]);
   const refusals = await carryOut(options, exchange, wishes, said);
   const errors: XmlFields[] = [];
   const deleted: XmlFields[] = [];
   let wasAnyThere = false;
   for (const [at, object] of objects.entries()) {
-    const Key = childText(object, "Key") ?? "";
-    const VersionId = childText(object, "VersionId") || undefined;
+    const Key = object.Key ?? "";
+    const VersionId = object.VersionId || undefined;
     const name = prefixOf(exchange.bucket) + Key;
     const error = refusals[at];
     wasAnyThere ||= error === undefined;
@@ -178,7 +187,7 @@ async function deleteEach(
     exchange.response.locals.audit?.notChanged(name, known.status >= 500 ? "failed" : "refused");
   }
   if (!wasAnyThere) await requireBucket(options, exchange);
-  return { Deleted: isQuiet(document) ? [] : deleted, Error: errors };
+  return { Deleted: isQuiet ? [] : deleted, Error: errors };
 }
 
 /** What a request asks for one of its objects, or why it does not happen. */
@@ -187,10 +196,9 @@ type Wish =
   | { readonly type: "version"; readonly name: FileName; readonly id: VersionId }
   | { readonly type: "refused"; readonly refusal: Error };
 
-async function wishIn(options: S3Options, exchange: S3Exchange, object: XmlElement): Promise<Wish> {
-  const text = childText(object, "VersionId");
-  const query = new Map(text ? [["versionId", text]] : []);
-  const conditions = { "if-match": childText(object, "ETag") };
+async function wishIn(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Wish> {
+  const query = new Map(object.VersionId ? [["versionId", object.VersionId]] : []);
+  const conditions = { "if-match": object.ETag };
   try {
     const versionId = askedVersion(options, { ...exchange, query });
     if (versionId === undefined) return await removalOf(options, exchange, conditions, expectedIn(object));
@@ -245,13 +253,9 @@ async function markerIn(
   return marker === undefined ? {} : { DeleteMarker: true, DeleteMarkerVersionId: marker };
 }
 
-function isQuiet(document: XmlElement): boolean {
-  return childText(document, "Quiet") === "true";
-}
-
-function expectedIn(object: XmlElement): Expected {
+function expectedIn(object: ObjectElement): Expected {
   return {
-    sizeBytes: childText(object, "Size"),
-    modifiedAt: childText(object, "LastModifiedTime"),
+    sizeBytes: object.Size,
+    modifiedAt: object.LastModifiedTime,
   };
 }

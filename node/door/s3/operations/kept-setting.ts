@@ -6,19 +6,21 @@ import { sendNothing, sendXml } from "../answer.ts";
 import { type S3Code, S3Error } from "../errors.ts";
 import { type Operation, prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
 import { keepBlocks } from "../public/bucket-publication.ts";
-import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement, type XmlFields } from "../xml.ts";
+import { hasBody, readDocument } from "../read-document.ts";
+import { mayChangeBucket } from "../rights.ts";
+import type { XmlFields } from "../xml.ts";
+import { type DocumentShape, documentShape, flag, group, type Parsed, text, unsupported } from "../xml-shape.ts";
 import { changeMark, markedWith } from "./bucket-mark.ts";
 import { refusalOfSubresource } from "./unmet-wishes.ts";
 
 // What a bucket keeps as it was put. The blocks of public access hold (`depot/public-access.ts`); the owner of all objects is their client in any case.
 
-interface KeptSetting {
+interface KeptSetting<Of extends DocumentShape> {
   /** The subresource, and the field among the metadata of the file that marks the bucket. */
   readonly name: string;
-  readonly root: string;
+  readonly shape: Of;
   /** @throws {S3Error} `MalformedXML` */
-  readonly read: (document: XmlElement) => XmlFields;
+  readonly read: (document: Parsed<Of>) => XmlFields;
   /** What `read` returns. */
   readonly schema: z.ZodType<XmlFields>;
   /** Where it was not made. */
@@ -30,24 +32,24 @@ interface KeptSetting {
 }
 
 /** Its operations: it is told as it was put. */
-export function kept({
+function kept<Of extends DocumentShape>({
   name,
-  root,
+  shape,
   read,
   schema,
   missing: [code, message],
   standing,
   before,
-}: KeptSetting): Readonly<Record<string, Operation>> {
+}: KeptSetting<Of>): Readonly<Record<string, Operation>> {
   const field = fieldOf(name);
   return {
     [`GET ${name}`]: async (options, exchange) => {
       const fields = settingIn(await markedWith(options, exchange), field, schema) ?? standing?.(options, exchange);
       if (fields === undefined) throw new S3Error(code, message, { BucketName: exchange.bucket });
-      sendXml(exchange, root, fields);
+      sendXml(exchange, shape.root, fields);
     },
     [`PUT ${name}`]: async (options, exchange) => {
-      const fields = read(await readDocument(options, exchange, root));
+      const fields = read(await readDocument(options, exchange, shape, mayChangeBucket));
       await before?.(options, exchange, fields);
       await changeSetting(options, exchange, field, JSON.stringify(fields));
       sendNothing(exchange, 200);
@@ -91,15 +93,11 @@ const ownershipSchema = z.enum(ownerships);
 
 export const publicAccessBlock = kept({
   name: "publicAccessBlock",
-  root: "PublicAccessBlockConfiguration",
-  read: (document) =>
-    Object.fromEntries(
-      publicBlocks.map((block) => {
-        const text = (childText(document, block) ?? "false").toLowerCase();
-        if (text !== "true" && text !== "false") throw new S3Error("MalformedXML", `${block} must be true or false`);
-        return [block, text === "true"];
-      }),
-    ),
+  shape: documentShape(
+    "PublicAccessBlockConfiguration",
+    Object.fromEntries(publicBlocks.map((block) => [block, flag])),
+  ),
+  read: (document) => Object.fromEntries(publicBlocks.map((block) => [block, document[block] ?? false])),
   schema: z.record(z.enum(publicBlocks), z.boolean()),
   missing: ["NoSuchPublicAccessBlockConfiguration", "The public access block configuration was not found"],
   standing: ({ depot }, { grant, bucket }) => {
@@ -116,11 +114,10 @@ export const publicAccessBlock = kept({
 
 export const ownershipControls = kept({
   name: "ownershipControls",
-  root: "OwnershipControls",
-  read: ({ children }) => {
-    const [rule, ...more] = children.filter(({ name }) => name === "Rule");
-    const ObjectOwnership = ownershipSchema.safeParse(rule && childText(rule, "ObjectOwnership")).data;
-    if (ObjectOwnership === undefined || more.length > 0)
+  shape: documentShape("OwnershipControls", { Rule: group({ ObjectOwnership: text() }) }),
+  read: ({ Rule }) => {
+    const ObjectOwnership = ownershipSchema.safeParse(Rule?.ObjectOwnership).data;
+    if (ObjectOwnership === undefined)
       throw new S3Error("MalformedXML", `one Rule with an ObjectOwnership is needed: ${ownerships.join(", ")}`);
     return { Rule: { ObjectOwnership } };
   },
@@ -128,46 +125,53 @@ export const ownershipControls = kept({
   missing: ["OwnershipControlsNotFoundError", "The bucket ownership controls were not found"],
 });
 
-type Ownership = z.infer<typeof ownershipSchema>;
-
-/** The same as a bucket is made with it. @throws {S3Error} `InvalidArgument` */
-export function ownershipIn({ "x-amz-object-ownership": said }: IncomingHttpHeaders): Ownership | undefined {
-  const { data } = ownershipSchema.safeParse(said);
-  if (data !== undefined || said === undefined) return data;
-  throw new S3Error("InvalidArgument", `x-amz-object-ownership must be one of ${ownerships.join(", ")}`);
+/** The same for a new bucket, as metadata of its mark. @throws {S3Error} `InvalidArgument` */
+export function ownershipMetadata({
+  "x-amz-object-ownership": header,
+}: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
+  if (header === undefined) return undefined;
+  const ObjectOwnership = ownershipSchema.safeParse(header).data;
+  if (ObjectOwnership === undefined)
+    throw new S3Error("InvalidArgument", `x-amz-object-ownership must be one of ${ownerships.join(", ")}`);
+  return { [fieldOf("ownershipControls")]: JSON.stringify({ Rule: { ObjectOwnership } }) };
 }
 
-export async function keepOwnership(options: S3Options, exchange: S3Exchange, own: Ownership): Promise<void> {
-  const fields = { Rule: { ObjectOwnership: own } };
-  await changeSetting(options, exchange, fieldOf("ownershipControls"), JSON.stringify(fields));
-}
-
-/** A setting that can only be what it is. @throws {S3Error} `NotImplemented`: the document asks for another one */
-function onlyAsItIs(
-  name: string,
-  root: string,
-  isSo: (document: XmlElement) => boolean,
-): Readonly<Record<string, Operation>> {
+/** A setting that can only be what it is: `shape` refuses every other value. */
+function onlyAsItIs(name: string, shape: DocumentShape): Readonly<Record<string, Operation>> {
   return {
     [`PUT ${name}`]: async (options, exchange) => {
       await requireBucket(options, exchange);
-      const { "content-length": length = "0", "transfer-encoding": coding } = exchange.request.headers;
-      const isEmpty = length === "0" && coding === undefined;
-      if (isEmpty || !isSo(await readDocument(options, exchange, root)))
-        throw refusalOfSubresource(`PUT ?${name}`, name);
+      if (!hasBody(exchange.request)) throw refusalOfSubresource(`PUT ?${name}`, name);
+      await readDocument(options, exchange, shape, mayChangeBucket);
       sendNothing(exchange, 200);
     },
   };
 }
 
+// These switch their feature on even when they are empty.
+const notification = unsupported("nodes do not announce what becomes of objects", []);
+const logging = unsupported("use the audit log of the nodes", []);
+
 /** Switching off what is not there. */
 export const switchedOff: Readonly<Record<string, Operation>> = {
-  ...onlyAsItIs("accelerate", "AccelerateConfiguration", (document) => childText(document, "Status") !== "Enabled"),
-  ...onlyAsItIs("logging", "BucketLoggingStatus", ({ children }) => children.length === 0),
-  ...onlyAsItIs("notification", "NotificationConfiguration", ({ children }) => children.length === 0),
+  ...onlyAsItIs(
+    "accelerate",
+    documentShape("AccelerateConfiguration", {
+      Status: unsupported("acceleration can only be Suspended", ["", "Suspended"]),
+    }),
+  ),
+  ...onlyAsItIs("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
+  ...onlyAsItIs(
+    "notification",
+    documentShape("NotificationConfiguration", {
+      TopicConfiguration: notification,
+      QueueConfiguration: notification,
+      CloudFunctionConfiguration: notification,
+      EventBridgeConfiguration: notification,
+    }),
+  ),
   ...onlyAsItIs(
     "requestPayment",
-    "RequestPaymentConfiguration",
-    (document) => childText(document, "Payer") === "BucketOwner",
+    documentShape("RequestPaymentConfiguration", { Payer: unsupported("it can only be BucketOwner", ["BucketOwner"]) }),
   ),
 };

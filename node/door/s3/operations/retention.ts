@@ -4,10 +4,19 @@ import { sendNothing, sendXml } from "../answer.ts";
 import { noSuchVersion, S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";
 import { askedOnce } from "../invocation.ts";
-import { type Lock, mayShorten, modeOf, requireLocks, timeOf } from "../object-lock.ts";
+import { insteadOfEventHolds, type Lock, mayShorten, modeOf, requireLocks, timeOf } from "../object-lock.ts";
 import { recordAsked, versionIn } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement } from "../xml.ts";
+import { mayChangeObject } from "../rights.ts";
+import { documentShape, type Parsed, text, unsupported } from "../xml-shape.ts";
+
+const retentionDocument = documentShape("Retention", {
+  Mode: text(),
+  RetainUntilDate: text(),
+  EventHold: unsupported(insteadOfEventHolds, ["", "OFF"]),
+  EventHoldDuration: unsupported(insteadOfEventHolds),
+});
+const legalHoldDocument = documentShape("LegalHold", { Status: text() });
 
 /** GetObjectRetention */
 export async function getRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -32,17 +41,16 @@ async function lockOf(options: S3Options, exchange: S3Exchange): Promise<Lock> {
 
 /** PutObjectRetention. Without a mode and a time it takes the retention away. */
 export async function putRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const retention = retentionIn(await readDocument(options, exchange, "Retention"));
+  const retention = retentionIn(await readDocument(options, exchange, retentionDocument, mayChangeObject));
   await requireBucket(options, exchange);
   requireLocks(options, exchange, retention);
   await changeLock(options, exchange, { retention: retention ?? { mode: "governance", until: 0 } });
 }
 
 /** @throws {S3Error} `MalformedXML` */
-function retentionIn(document: XmlElement): Retention | undefined {
-  const [saidMode, saidUntil] = [childText(document, "Mode"), childText(document, "RetainUntilDate")];
-  if (!saidMode && !saidUntil) return undefined;
-  const [mode, until] = [modeOf(saidMode), timeOf(saidUntil)];
+function retentionIn({ Mode, RetainUntilDate }: Parsed<typeof retentionDocument>): Retention | undefined {
+  if (!Mode && !RetainUntilDate) return undefined;
+  const [mode, until] = [modeOf(Mode), timeOf(RetainUntilDate)];
   if (mode === undefined || until === undefined)
     throw new S3Error("MalformedXML", "Mode must be GOVERNANCE or COMPLIANCE, and RetainUntilDate a time in ISO 8601");
   return { mode, until };
@@ -50,7 +58,7 @@ function retentionIn(document: XmlElement): Retention | undefined {
 
 /** PutObjectLegalHold */
 export async function putLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const status = childText(await readDocument(options, exchange, "LegalHold"), "Status");
+  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, mayChangeObject);
   if (status !== "ON" && status !== "OFF") throw new S3Error("MalformedXML", "Status must be ON or OFF");
   await requireBucket(options, exchange);
   requireLocks(options, exchange);

@@ -5,10 +5,16 @@ import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { changeAsked, recordAsked, versionIdFields } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { childText, type XmlElement } from "../xml.ts";
+import { mayChangeBucket, mayChangeObject } from "../rights.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
 import { changeMark, markedWith } from "./bucket-mark.ts";
 
-type Tags = Readonly<Record<string, string>>;
+export type Tags = Readonly<Record<string, string>>;
+
+/** S3's limit for a bucket; `checkTags` has the lower one for an object. */
+const maxTags = 50;
+export const tagSet = group({ Tag: list(group({ Key: text(), Value: text() }), maxTags, "InvalidTag") });
+export const taggingDocument = documentShape("Tagging", { TagSet: tagSet });
 
 /** GetObjectTagging */
 export async function getTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -25,15 +31,14 @@ function sendTags(exchange: S3Exchange, all: Tags, headers: OutgoingHttpHeaders 
 
 /** PutObjectTagging */
 export async function putTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const tags = tagsIn(await readDocument(options, exchange, "Tagging"));
-  await changeTags(options, exchange, tags, 200);
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, mayChangeObject);
+  await changeTags(options, exchange, tagsOf(TagSet), 200);
 }
 
 /** @throws {S3Error} `InvalidTag` */
-export function tagsIn(document: XmlElement, of?: "bucket"): Tags {
-  const set: readonly XmlElement[] = document.children.find(({ name }) => name === "TagSet")?.children ?? [];
+export function tagsOf({ Tag = [] }: Parsed<typeof tagSet> = {}, of?: "bucket"): Tags {
   return checkTags(
-    set.map((tag) => [childText(tag, "Key") ?? "", childText(tag, "Value") ?? ""]),
+    Tag.map(({ Key = "", Value = "" }) => [Key, Value]),
     of,
   );
 }
@@ -52,9 +57,10 @@ export async function getBucketTagging(options: S3Options, exchange: S3Exchange)
 
 /** PutBucketTagging */
 export async function putBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const tags = tagsIn(await readDocument(options, exchange, "Tagging"), "bucket");
-  await changeMark(options, exchange, { tags });
-  sendNothing(exchange, 204);
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, mayChangeBucket);
+  await changeMark(options, exchange, { tags: tagsOf(TagSet, "bucket") });
+  // Not 204: MinIO's library for JavaScript accepts nothing else.
+  sendNothing(exchange, 200);
 }
 
 /** DeleteBucketTagging */

@@ -7,12 +7,25 @@ import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } 
 import { setOnce } from "../invocation.ts";
 import { lockRules } from "../object-lock.ts";
 import { readDocument } from "../read-document.ts";
-import { childText } from "../xml.ts";
+import { mayChangeBucket } from "../rights.ts";
+import { documentShape, text, unsupported } from "../xml-shape.ts";
 import { changeMark, markedWith } from "./bucket-mark.ts";
 import { changeSetting, settingIn } from "./kept-setting.ts";
 
 /** What a bucket keeps that was to have versions switched off and never had them on: all stays as it is. */
 const field = "setting-versioning";
+
+const mfaDelete = unsupported("use an add-only key", ["", "Disabled"]);
+const wholeBucket = "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
+const versioningDocument = documentShape("VersioningConfiguration", {
+  Status: text(),
+  MfaDelete: mfaDelete,
+  // The rest is MinIO's: some of its libraries use this spelling.
+  MFADelete: mfaDelete,
+  ExcludedPrefixes: unsupported(wholeBucket),
+  ExcludeFolders: unsupported(wholeBucket, ["", "false"]),
+  PurgeOnDelete: unsupported("delete versions by their ids", ["", "false"]),
+});
 
 /** GetBucketVersioning */
 export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -30,10 +43,7 @@ function settingOf({ depot }: S3Options, { grant, bucket }: Pick<S3Exchange, "gr
 
 /** PutBucketVersioning: a rule of the bucket's folder. */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, "VersioningConfiguration");
-  const status = childText(document, "Status");
-  if (childText(document, "MfaDelete") === "Enabled")
-    throw new S3Error("NotImplemented", "MfaDelete is not there: give programs keys that only add");
+  const { Status: status } = await readDocument(options, exchange, versioningDocument, mayChangeBucket);
   if (status !== "Enabled" && status !== "Suspended")
     throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
   await requireBucket(options, exchange);

@@ -1,6 +1,8 @@
 import { z } from "zod";
+import { maxNameBytes } from "../../../catalog/names.ts";
 import type { Publication } from "../../../catalog/publications.ts";
 import { S3Error } from "../errors.ts";
+import { parseStrictJson } from "../strict-json.ts";
 
 /** What a bucket policy lets everyone do; nothing else can be said by one. */
 export interface PolicyTerms {
@@ -9,25 +11,41 @@ export interface PolicyTerms {
   readonly lists: readonly string[];
 }
 
-const texts = z.union([z.string().transform((text) => [text]), z.array(z.string())]);
+/** One value or a list. Never an empty list: every check of its values would pass. */
+function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> {
+  return z.preprocess((given) => (Array.isArray(given) ? given : [given]), z.array(value).min(1));
+}
+
+const texts = oneOrMore(z.string().max(maxNameBytes));
+const conditionKeys = z.record(z.string(), texts).refine((keys) => Object.keys(keys).length > 0, "it is empty");
 const statementSchema = z.strictObject({
   Sid: z.string().optional(),
-  Effect: z.enum(["Allow", "Deny"]),
-  Principal: z.union([z.string(), z.record(z.string(), texts)]),
+  Effect: z.literal("Allow"),
+  Principal: z.union(
+    [z.string().transform((name) => [name]), z.strictObject({ AWS: texts }).transform(({ AWS }) => AWS)],
+    {
+      error: 'it must be "*" or {"AWS": "*"}, which mean everyone. For anyone else, add a key (deposito key add)',
+    },
+  ),
   Action: texts,
   Resource: texts,
-  Condition: z.record(z.string(), z.record(z.string(), texts)).optional(),
+  Condition: z.record(z.string(), conditionKeys).optional(),
 });
 const policySchema = z.strictObject({
   Version: z.string().optional(),
   Id: z.string().optional(),
-  Statement: z.union([statementSchema.transform((statement) => [statement]), z.array(statementSchema).min(1)]),
+  Statement: oneOrMore(statementSchema),
 });
+const effectsSchema = z.object({ Statement: oneOrMore(z.object({ Effect: z.string() })) });
 type Statement = z.infer<typeof statementSchema>;
 
 /** @throws {S3Error} `MalformedPolicy`; `NotImplemented`: it says what cannot be done */
 export function parseBucketPolicy(text: string, bucket: string): PolicyTerms {
-  const { data, error } = policySchema.safeParse(jsonOf(text));
+  const json = parseStrictJson(text, (reason) => new S3Error("MalformedPolicy", `The policy is not valid: ${reason}`));
+  // Before any other fault of the statement, whose correction would be in vain.
+  if (effectsSchema.safeParse(json).data?.Statement.some(({ Effect }) => Effect === "Deny") === true)
+    throw unmetRestriction("Deny", "Narrow each Allow to the prefixes that everyone may read");
+  const { data, error } = policySchema.safeParse(json);
   if (data === undefined) {
     const [issue] = error.issues;
     throw new S3Error("MalformedPolicy", `${issue?.path.join(".") || "the policy"}: ${issue?.message}`);
@@ -39,18 +57,8 @@ export function parseBucketPolicy(text: string, bucket: string): PolicyTerms {
   };
 }
 
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new S3Error("MalformedPolicy", "Policies must be valid JSON and the first byte must be '{'");
-  }
-}
-
-function termsOf({ Effect, Principal, Action, Resource, Condition = {} }: Statement, bucket: string): PolicyTerms {
-  if (Effect === "Deny") throw unmet("Deny", "what no policy allows is denied in any case");
-  const named = typeof Principal === "string" ? [Principal] : Object.values(Principal).flat();
-  const other = named.find((name) => name !== "*");
+function termsOf({ Principal, Action, Resource, Condition = {} }: Statement, bucket: string): PolicyTerms {
+  const other = Principal.find((name) => name !== "*");
   if (other !== undefined) throw unmet(`the Principal ${other}`, "give others a key of their own (deposito key add)");
   const patterns = Resource.map((resource) => patternOf(resource, bucket));
   const ofObjects = patterns.flatMap((pattern) => pattern ?? []);
@@ -87,7 +95,19 @@ function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: rea
   const isPrefix = /^String(?:Equals|Like)$/.test(operator) && key === "s3:prefix" && !actions.includes("s3:GetObject");
   const beginnings = values.map((value) => value.replace(/\*$/, ""));
   if (all.length === 1 && isPrefix && !beginnings.some((beginning) => /[*?]/.test(beginning))) return beginnings;
-  throw unmet(`the Condition ${operator} ${key}`, "there is only StringEquals or StringLike s3:prefix, for lists");
+  throw unmetRestriction(
+    `The Condition ${operator} ${key}`,
+    "The only one is a single StringEquals or StringLike s3:prefix, for lists. For limited access, use a key or a presigned link",
+  );
+}
+
+/** The obvious way to get such a policy accepted is the dangerous one. */
+function unmetRestriction(what: string, advice: string): S3Error {
+  const warning = "Do not just remove it: the rest of the policy could then open to everyone what it protects";
+  return new S3Error(
+    "NotImplemented",
+    `${what} is not supported, and the policy was not applied. ${warning}. ${advice}.`,
+  );
 }
 
 function unmet(what: string, why: string): S3Error {

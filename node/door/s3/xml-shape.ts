@@ -1,0 +1,73 @@
+/**
+ * What an XML document of a request may contain. A document can only be read through its shape, and `Parsed` has only what the shape
+ * declares, so no element can be accepted and then overlooked. Every element is optional: operations say what is missing, with S3's codes.
+ */
+import type { S3Code } from "./errors.ts";
+
+export type Shape = Text | Flag | Unsupported | Group;
+export type Children = Readonly<Record<string, Shape | List>>;
+
+interface Text {
+  readonly type: "text";
+  readonly maxLength: number;
+}
+interface Flag {
+  readonly type: "flag";
+}
+interface Unsupported {
+  readonly type: "unsupported";
+  readonly advice: string;
+  readonly defaults: readonly string[];
+}
+export interface Group<Of extends Children = Children> {
+  readonly type: "group";
+  readonly children: Of;
+}
+interface List<Of extends Shape = Shape> {
+  readonly type: "list";
+  readonly item: Of;
+  readonly maxCount: number;
+  readonly code: S3Code;
+}
+
+export interface DocumentShape<Of extends Children = Children> extends Group<Of> {
+  readonly root: string;
+}
+
+/** What the reader returns for a shape. Elements keep the order of the document. */
+export type Parsed<Of> = Of extends Text
+  ? string
+  : Of extends Flag
+    ? boolean
+    : Of extends { readonly type: "list"; readonly item: infer Item }
+      ? readonly Parsed<Item>[]
+      : Of extends { readonly type: "group"; readonly children: infer Its }
+        ? { readonly [Name in keyof Its]?: Parsed<Its[Name]> }
+        : undefined;
+
+/** Text without child elements. The usual limit is well above S3's longest value, a key of 1,024 bytes. */
+export function text(maxLength = 4096): Text {
+  return { type: "text", maxLength };
+}
+
+/** `true` or `false`; an empty element is false. */
+export const flag: Flag = { type: "flag" };
+
+/** Child elements, each at most once unless it is a `list`, and no text. */
+export function group<Of extends Children>(children: Of): Group<Of> {
+  return { type: "group", children };
+}
+
+/** An element that may be repeated. One too many is refused with `code`. */
+export function list<Of extends Shape>(item: Of, maxCount: number, code: S3Code = "MalformedXML"): List<Of> {
+  return { type: "list", item, maxCount, code };
+}
+
+/** A feature of S3 or MinIO that is refused with `advice`, unless the element has one of the `defaults`, which ask for nothing. */
+export function unsupported(advice: string, defaults: readonly string[] = [""]): Unsupported {
+  return { type: "unsupported", advice, defaults };
+}
+
+export function documentShape<Of extends Children>(root: string, children: Of): DocumentShape<Of> {
+  return { ...group(children), root };
+}
