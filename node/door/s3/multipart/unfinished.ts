@@ -1,5 +1,6 @@
 import type { Chance } from "../../../base/chance.ts";
 import { hasCode } from "../../../base/errors.ts";
+import { secretText } from "../../../base/secret-text.ts";
 import type { FileTerms } from "../../../catalog/file-terms.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import type { CompletedUpload, FileRecord, Preconditions } from "../../../catalog/types.ts";
@@ -50,7 +51,7 @@ export function clientUploads({ depot }: S3Options, exchange: S3Exchange): Clien
 
 /** One that cannot be guessed. Those of a limited key begin with its tag, so that it reaches no other. */
 export function newUploadId({ tag }: Grant, chance: Pick<Chance, "secret">): string {
-  return (tag + Buffer.from(chance.secret(16)).toString("base64url")).slice(0, idLength);
+  return (tag + secretText(Buffer.from(chance.secret(16)))).slice(0, idLength);
 }
 
 /** @throws {S3Error} `SlowDown`: too many are unfinished */
