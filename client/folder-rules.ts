@@ -60,6 +60,17 @@ export const rulesPlan = z
       description:
         "Files that would keep another count than that of the rules: it was asked for, or they are from before there were rules",
     }),
+    versions: z
+      .object({
+        deleted: wholeNumber.meta({ description: "Former versions that would be deleted permanently, at once" }),
+        bytes: wholeNumber.meta({ description: "Their size" }),
+        shortened: wholeNumber.meta({ description: "Other versions that would expire earlier than before" }),
+      })
+      .optional()
+      .meta({ description: "Older nodes do not count them" }),
+    uploads: wholeNumber
+      .optional()
+      .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Older nodes do not count them" }),
   })
   .meta({ id: "RulesPlan" });
 export type RulesPlanJson = z.infer<typeof rulesPlan>;

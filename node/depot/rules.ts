@@ -1,11 +1,7 @@
 import { DepositoError } from "../base/errors.ts";
 import type { Pace } from "../base/spare-time.ts";
-import { fileRange } from "../catalog/keys.ts";
 import { maxProposalBytes } from "../catalog/limits.ts";
-import { listedFile } from "../catalog/listed-file.ts";
-import { storingMembers } from "../catalog/members.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
-import { ruleWork } from "../catalog/rule-work.ts";
 import {
   changedRules,
   encodeRules,
@@ -15,31 +11,20 @@ import {
   type RulesChange,
   readRules,
   rulesOf as rulesAt,
-  rulesFor,
 } from "../catalog/rules.ts";
-import { type Row, readClient } from "../catalog/tables.ts";
+import { readClient } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
-import { pagesOfRows } from "../upkeep/holder/row-pages.ts";
 import { requireWhole } from "./allowed.ts";
 import type { Grant } from "./grant.ts";
 import type { DepotOptions } from "./options.ts";
 import { type AskedSetting, orderOnce } from "./order-once.ts";
 import { parseCount } from "./replica-count.ts";
+import { planRules, type RulesPlan } from "./rules-plan.ts";
 
 /** So many folders of a client can have rules: each deposit looks through them. */
 const mostFolders = 1000;
 /** One command carries all rules of a client, besides a few fields of its own. */
 const maxRulesBytes = maxProposalBytes - 256;
-
-/** What a change of a folder's rules would bring about at once. */
-export interface RulesPlan {
-  /** In the folder. */
-  readonly files: number;
-  readonly removed: { readonly files: number; readonly bytes: number };
-  readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
-  /** Files that keep another count, because it was asked for, or may have been. */
-  readonly kept: number;
-}
 
 /** The rules of a client's folders. A key that may not do all that the client may is refused. */
 export interface RuleVerbs {
@@ -65,7 +50,7 @@ export function ruleVerbs(options: Options): RuleVerbs {
   return {
     list: async (grant) => rulesOf(options, grant),
     set: (grant, folder, change, asked) => setRules(options, grant, folder, change, asked),
-    plan: (grant, folder, change, asked) => planRules(options, grant, folder, change, asked),
+    plan: (grant, folder, change, asked) => planChange(options, grant, folder, change, asked),
     replace: (grant, change, asked) => replaceRules(options, grant, change, asked),
     of: (file) => rulesAt(options.replication.catalog, file),
   };
@@ -128,41 +113,19 @@ async function setRules(
   return rulesOf(options, grant).find((each) => each.folder === folder) ?? { folder };
 }
 
-async function planRules(
+async function planChange(
   options: Options,
   grant: Grant,
   folder: string,
   change: RulesChange,
   { hasLeft }: Pick<AskedSetting, "hasLeft"> = {},
 ): Promise<RulesPlan> {
-  const { replication, clock } = options;
-  const all = rulesAfter(options, grant, folder, change);
-  const now = { nowMs: clock.wallMs(), mostReplicas: storingMembers(replication.members()).length };
-  const removed = { files: 0, bytes: 0 };
-  const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
-  let [files, kept] = [0, 0];
-  const walk = {
-    signal: new AbortController().signal,
-    range: fileRange(grant.clientId, folder, undefined),
-    read: (row: Row) => listedFile(grant.clientId, row),
-  };
-  for await (const page of pagesOfRows(options, walk)) {
-    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
-    for (const file of page) {
-      const { sizeBytes } = file.blob;
-      const work = ruleWork(rulesFor(all, file.name), file, now);
-      files += 1;
-      if (work?.type === "keep") kept += 1;
-      if (work?.type === "remove") {
-        removed.files += 1;
-        removed.bytes += sizeBytes;
-      }
-      if (work?.type === "recount") {
-        const more = work.replicas - file.replicas;
-        recounted.files += 1;
-        recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * sizeBytes;
-      }
-    }
-  }
-  return { files, removed, recounted, kept };
+  const after = rulesAfter(options, grant, folder, change);
+  return await planRules(options, {
+    clientId: grant.clientId,
+    folder,
+    before: rulesOf(options, grant),
+    after,
+    hasLeft,
+  });
 }

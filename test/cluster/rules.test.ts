@@ -42,6 +42,8 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
     deleted: { files: perAge, bytes: bytesIn(of("old")) },
     recounted: { files: perAge, bytesToCopy: 0, bytesToFree },
     kept: 0,
+    versions: { deleted: 0, bytes: 0, shortened: 0 },
+    uploads: 0,
   });
 
   t.diagnostic(`the dry run: ${JSON.stringify(plan)}`);

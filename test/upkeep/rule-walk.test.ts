@@ -185,6 +185,8 @@ test("Rules: uploads that are unfinished for too long end with their parts, by t
   await ruled.beginUpload("other", "photos/1");
   cluster.clock.advance(5 * dayMs);
   await ruled.beginUpload("young", "logs/1");
+  const plan = await cluster.node(0).depot.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
+  assert.equal(plan.uploads, 1);
   await ruled.rule("logs/", { endUploadsMs: 3 * dayMs });
   await ruled.rule("logs/kept/", { endUploadsMs: 0 });
   assert.deepEqual(await ruled.pass(), [`remove ${uploadName("old")}`, `remove ${partName("old", 1)}`]);

@@ -14,7 +14,7 @@ import { DepositoError } from "../../../base/errors.ts";
 import type { ReplicaCount } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { type FolderRules, keepsOnlyVersions, type RulesChange } from "../../../catalog/rules.ts";
-import type { RulesPlan } from "../../../depot/rules.ts";
+import type { RulesPlan } from "../../../depot/rules-plan.ts";
 import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { jsonHeaders, sendJson } from "../../reply.ts";
@@ -118,6 +118,6 @@ function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
   };
 }
 
-function planJson({ files, removed, recounted, kept }: RulesPlan): RulesPlanJson {
-  return { files, deleted: removed, recounted, kept };
+function planJson({ files, removed, recounted, kept, versions, uploads }: RulesPlan): RulesPlanJson {
+  return { files, deleted: removed, recounted, kept, versions, uploads };
 }

@@ -1,0 +1,121 @@
+/** The dry run of a change of rules: what the leader's `RuleWalk` and `FormerEnds` would do to a folder. */
+import { DepositoError } from "../base/errors.ts";
+import type { ClientId } from "../base/ids.ts";
+import type { Pace } from "../base/spare-time.ts";
+import { agesFrom } from "../catalog/file-changes.ts";
+import { keptFor } from "../catalog/former-versions.ts";
+import { fileRange } from "../catalog/keys.ts";
+import { listedFile } from "../catalog/listed-file.ts";
+import { lockedUntil } from "../catalog/locks.ts";
+import { storingMembers } from "../catalog/members.ts";
+import { formerNames } from "../catalog/names.ts";
+import { ruleWork } from "../catalog/rule-work.ts";
+import { type FolderRules, rulesFor } from "../catalog/rules.ts";
+import type { Row } from "../catalog/tables.ts";
+import type { FileRecord, WallMs } from "../catalog/types.ts";
+import { intendedName, uploadsFolder } from "../catalog/unfinished-uploads.ts";
+import { pagesOfRows } from "../upkeep/holder/row-pages.ts";
+import type { DepotOptions } from "./options.ts";
+import { placeOf } from "./versions.ts";
+
+/** What a change of a folder's rules would bring about at once. */
+export interface RulesPlan {
+  /** In the folder. */
+  readonly files: number;
+  readonly removed: { readonly files: number; readonly bytes: number };
+  readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
+  /** Files that keep another count, because it was asked for, or may have been. */
+  readonly kept: number;
+  /** Noncurrent versions that are deleted at once, their size, and how many others expire earlier than before. */
+  readonly versions: { readonly deleted: number; readonly bytes: number; readonly shortened: number };
+  /** Unfinished multipart uploads that are aborted. */
+  readonly uploads: number;
+}
+
+export interface PlanRequest {
+  readonly clientId: ClientId;
+  readonly folder: string;
+  /** All rules of the client, without the change and with it. */
+  readonly before: readonly FolderRules[];
+  readonly after: readonly FolderRules[];
+  readonly hasLeft: (() => boolean) | undefined;
+}
+
+type Options = DepotOptions & { readonly pace: Pace };
+
+/** @throws {DepositoError} `upload-aborted` once the client has disconnected */
+export async function planRules(options: Options, request: PlanRequest): Promise<RulesPlan> {
+  return {
+    ...(await planFiles(options, request)),
+    versions: await planVersions(options, request),
+    uploads: await planUploads(options, request),
+  };
+}
+
+async function planFiles(options: Options, request: PlanRequest): Promise<Omit<RulesPlan, "versions" | "uploads">> {
+  const now = { nowMs: options.clock.wallMs(), mostReplicas: storingMembers(options.replication.members()).length };
+  const removed = { files: 0, bytes: 0 };
+  const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
+  let [files, kept] = [0, 0];
+  for await (const file of recordsUnder(options, request, request.folder)) {
+    const { sizeBytes } = file.blob;
+    const work = ruleWork(rulesFor(request.after, file.name), file, now);
+    files += 1;
+    if (work?.type === "keep") kept += 1;
+    if (work?.type === "remove") {
+      removed.files += 1;
+      removed.bytes += sizeBytes;
+    }
+    if (work?.type === "recount") {
+      const more = work.replicas - file.replicas;
+      recounted.files += 1;
+      recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * sizeBytes;
+    }
+  }
+  return { files, removed, recounted, kept };
+}
+
+async function planVersions(options: Options, request: PlanRequest): Promise<RulesPlan["versions"]> {
+  const nowMs = options.clock.wallMs();
+  const versions = { deleted: 0, bytes: 0, shortened: 0 };
+  for await (const version of recordsUnder(options, request, formerNames(request.folder))) {
+    const expiresAt = expiryOf(version, request.after);
+    if (expiresAt <= nowMs) {
+      versions.deleted += 1;
+      versions.bytes += version.blob.sizeBytes;
+    } else if (expiresAt < expiryOf(version, request.before)) versions.shortened += 1;
+  }
+  return versions;
+}
+
+function expiryOf(version: FileRecord, rules: readonly FolderRules[]): WallMs {
+  const keptMs = keptFor(rulesFor(rules, placeOf(version).name), version);
+  return Math.max(lockedUntil(version), keptMs === 0 ? 0 : (version.ended?.at ?? 0) + keptMs);
+}
+
+async function planUploads(options: Options, request: PlanRequest): Promise<number> {
+  const nowMs = options.clock.wallMs();
+  let uploads = 0;
+  for await (const upload of recordsUnder(options, request, uploadsFolder)) {
+    const name = intendedName(upload);
+    const { endUploadsMs = 0 } = rulesFor(request.after, name);
+    if (name.startsWith(request.folder) && endUploadsMs > 0 && nowMs - agesFrom(upload) >= endUploadsMs) uploads += 1;
+  }
+  return uploads;
+}
+
+async function* recordsUnder(
+  options: Options,
+  { clientId, hasLeft }: PlanRequest,
+  prefix: string,
+): AsyncGenerator<FileRecord> {
+  const walk = {
+    signal: new AbortController().signal,
+    range: fileRange(clientId, prefix, undefined),
+    read: (row: Row) => listedFile(clientId, row),
+  };
+  for await (const page of pagesOfRows(options, walk)) {
+    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    yield* page;
+  }
+}
