@@ -72,6 +72,7 @@ export const revertRequest = z.strictObject({ version }).meta({ id: "RevertReque
 export const folderRevertRequest = z
   .strictObject({
     prefix: z.string().meta({ description: "The files whose names begin with it", example: "photos/" }),
+    exact: z.boolean().optional().meta({ description: "true: only the file whose whole name is `prefix`" }),
     to: time.meta({ description: "They get the content again that they had then" }),
     after: z.string().optional().meta({ description: "`next` of the answer before" }),
   })
@@ -86,6 +87,9 @@ export const folderReverted = z
     lost: wholeNumber.meta({ description: "Files whose content of then is not kept any more: they stay as they are" }),
     busy: wholeNumber.meta({ description: "Files that were changed meanwhile, and stay" }),
     next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
+    plannedAt: time
+      .optional()
+      .meta({ description: "Of a dry run: the node's time. A revert to just before it undoes a revert that follows" }),
   })
   .meta({ id: "FolderReverted" });
 export type FolderReverted = z.infer<typeof folderReverted>;

@@ -8,13 +8,15 @@ import type { FileRecordJson } from "./wire.ts";
 export interface FolderRevertOptions extends Abortable {
   /** Files whose names begin with it; all if left out. */
   readonly prefix?: string | undefined;
+  /** Only the file whose whole name is `prefix`. Older nodes refuse it. */
+  readonly exact?: boolean | undefined;
   readonly to: Date;
   /** Only tell what would come of it. */
   readonly dryRun?: boolean | undefined;
   /** Called with the sums so far, after each part. */
   readonly onProgress?: ((sums: FolderRevertSums) => void) | undefined;
 }
-export type FolderRevertSums = Omit<FolderReverted, "next">;
+export type FolderRevertSums = Omit<FolderReverted, "next" | "plannedAt">;
 
 /** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
 export class Versions {
@@ -49,18 +51,21 @@ export class Versions {
   }
 
   /** Gives all files of a folder the content again that they had at a time. After an interruption, the same call goes on. */
-  async revertFolder({ prefix = "", to, dryRun, onProgress, signal }: FolderRevertOptions): Promise<FolderRevertSums> {
+  async revertFolder(options: FolderRevertOptions): Promise<FolderRevertSums & Pick<FolderReverted, "plannedAt">> {
+    const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
+    let plannedAt: string | undefined;
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
     for (let after: string | null | undefined; after !== null; ) {
-      const json = { prefix, to: to.toISOString(), after };
+      const json = { prefix, exact: exact || undefined, to: to.toISOString(), after };
       const isChange = dryRun !== true;
       const part = await this.#connection.askJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
       onProgress?.({ ...sums });
+      plannedAt = part.plannedAt;
       after = part.next;
     }
-    return sums;
+    return plannedAt === undefined ? sums : { ...sums, plannedAt };
   }
 
   /** Deletes former versions of a file for good: one, or all; the file stays. */

@@ -6,7 +6,7 @@ import { keptFor } from "../catalog/former-versions.ts";
 import { countPresent } from "../catalog/holders.ts";
 import { afterFilePrefix, fileRange, type KeyRange, rangeFrom } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
-import { type FileName, formerNames, formerNamesOf, isHidden, nameBefore } from "../catalog/names.ts";
+import { type FileName, formerNames, formerNamesOf, nameBefore } from "../catalog/names.ts";
 import { contentAt } from "../catalog/past.ts";
 import { fileTag } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
@@ -29,6 +29,8 @@ export interface FolderRevert extends Pick<Asked, "grant" | "hasLeft"> {
   readonly commands?: ManyCommands | undefined;
   /** What the names begin with. */
   readonly folder: string;
+  /** Only the file whose whole name is `folder`. */
+  readonly isExact?: boolean | undefined;
   readonly to: WallMs;
   /** Only says what would come of it. */
   readonly isDryRun: boolean;
@@ -90,6 +92,8 @@ export async function revertFolder(
   let [names, changes] = [0, 0];
   const doneBefore = isDryRun ? () => undefined : formerSteps(options, request);
   for await (const past of pastsOf(options, request)) {
+    // A name sorts before all others that begin with it.
+    if (request.isExact === true && past.name !== request.folder) break;
     const step = doneBefore(past) ?? stepFor(options, request, past);
     if (typeof step === "string") counts[step] += 1;
     else due.push(step);
@@ -159,7 +163,7 @@ async function* pastsOf(
   options: DepotOptions & { readonly pace: Pace },
   { grant, folder, after }: FolderRevert,
 ): AsyncGenerator<Past> {
-  const within = isHidden(folder) ? undefined : grant.within(folder);
+  const within = grant.within(folder);
   if (within === undefined) return;
   const { clientId } = grant;
   const present = fileRange(clientId, within, after);

@@ -124,7 +124,7 @@ function removeRoute({ depot }: ApiOptions): Route {
   };
 }
 
-function folderRoute({ depot, config }: ApiOptions): Route {
+function folderRoute({ depot, config, clock }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/reverts",
@@ -137,11 +137,25 @@ function folderRoute({ depot, config }: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const { dryRun: isDryRun } = readQuery(exchange, editQuery);
-      const { prefix: folder, to, after } = await readJson(exchange, folderRevertRequest, config.limits);
+      const {
+        prefix: folder,
+        exact: isExact,
+        to,
+        after,
+      } = await readJson(exchange, folderRevertRequest, config.limits);
       const from = after === undefined ? undefined : parseFileName(after);
-      const asked = askedOfMany(exchange, grant, [folder, to, after]);
-      const work = depot.versions.revertFolder({ ...asked, folder, to: Date.parse(to), after: from, isDryRun });
-      await answerInTime(exchange, work.then(revertedJson), {
+      const asked = askedOfMany(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
+      const planned = isDryRun ? { plannedAt: isoTime(clock.wallMs()) } : {};
+      const work = depot.versions.revertFolder({
+        ...asked,
+        folder,
+        isExact,
+        to: Date.parse(to),
+        after: from,
+        isDryRun,
+      });
+      const answer = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
+      await answerInTime(exchange, answer, {
         headers: jsonHeaders,
         opening: "",
         write: (json) => JSON.stringify(json),
