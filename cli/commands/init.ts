@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Command, Option } from "commander";
 import { isEveryAddress } from "../../node/base/addresses.ts";
 import { CommandError } from "../command-error.ts";
+import { withOptionRules } from "../option-rules.ts";
 import { inSession, type Session } from "../session.ts";
 import type { MadeFile, Setup } from "../setup/machine-files.ts";
 import { type Starter, starters } from "../setup/starters.ts";
@@ -16,36 +17,38 @@ interface InitOptions {
 }
 
 export function addInit(program: Command): void {
-  program
-    .command("init [machine...]")
-    .summary("write what a cluster of several machines needs")
-    .description(
-      "Writes the configuration of a cluster with one node on each machine, its secrets in a file that only you can read, and what starts the " +
-        "nodes. Machines are named by the address at which the others and the clients reach them; what is left out is asked for. It replaces " +
-        "no file.",
-    )
-    .option("--cluster <name>", "a name for people", "deposito")
-    .addOption(new Option("--start <how>", "what starts the nodes").choices(starters))
-    .option("--out <folder>", "where the files go", "deposito-cluster")
-    .action((machines: string[], options: InitOptions) =>
-      inSession({}, async (session) => {
-        const { cluster, out } = options;
-        const { texts } = session.output;
-        const hosts = machines.length > 0 ? machines : await askForMachines(session);
-        const refusal = refusalOf(hosts, texts.init);
-        if (refusal !== undefined) throw new CommandError("usage", refusal);
-        const setup: Setup = { cluster, hosts, starter: options.start ?? (await askForStarter(session)) };
-        // Loaded here, because they need what checks a configuration, and that takes longer than most commands.
-        const { machineFiles } = await import("../setup/machine-files.ts");
-        const { nextSteps } = await import("../setup/next-steps.ts");
-        const files = machineFiles(setup);
-        writeNew(out, files, texts.init);
-        session.output.result(
-          { folder: out, files: files.map(({ name }) => name) },
-          nextSteps(setup, out, files, texts.init),
-        );
-      }),
-    );
+  withOptionRules(
+    program
+      .command("init [machine...]")
+      .summary("write what a cluster of several machines needs")
+      .description(
+        "Writes the configuration of a cluster with one node on each machine, its secrets in a file that only you can read, and what starts the " +
+          "nodes. Machines are named by the address at which the others and the clients reach them; what is left out is asked for. It replaces " +
+          "no file.",
+      )
+      .option("--cluster <name>", "a name for people", "deposito")
+      .addOption(new Option("--start <how>", "what starts the nodes").choices(starters))
+      .option("--out <folder>", "where the files go", "deposito-cluster"),
+    { "--cluster": "always", "--start": "always", "--out": "always" },
+  ).action((machines: string[], options: InitOptions) =>
+    inSession({}, async (session) => {
+      const { cluster, out } = options;
+      const { texts } = session.output;
+      const hosts = machines.length > 0 ? machines : await askForMachines(session);
+      const refusal = refusalOf(hosts, texts.init);
+      if (refusal !== undefined) throw new CommandError("usage", refusal);
+      const setup: Setup = { cluster, hosts, starter: options.start ?? (await askForStarter(session)) };
+      // Loaded here, because they need what checks a configuration, and that takes longer than most commands.
+      const { machineFiles } = await import("../setup/machine-files.ts");
+      const { nextSteps } = await import("../setup/next-steps.ts");
+      const files = machineFiles(setup);
+      writeNew(out, files, texts.init);
+      session.output.result(
+        { folder: out, files: files.map(({ name }) => name) },
+        nextSteps(setup, out, files, texts.init),
+      );
+    }),
+  );
 }
 
 async function askForMachines(session: Session): Promise<readonly string[]> {

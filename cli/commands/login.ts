@@ -4,9 +4,11 @@ import { namedAuthority, trustAuthority } from "../authority.ts";
 import { CommandError } from "../command-error.ts";
 import { parseEndpoints } from "../endpoints.ts";
 import { keptSecret } from "../kept-secret.ts";
+import { type Scope, withOptionRules } from "../option-rules.ts";
 import { authorityOption } from "../options.ts";
 import { membersOf, shortPatience, withOtherNodes } from "../other-nodes.ts";
 import type { Profile } from "../profiles.ts";
+import { register } from "../register.ts";
 import { inSession, type Session } from "../session.ts";
 import { shellWord } from "../shell-word.ts";
 
@@ -21,24 +23,40 @@ interface LoginOptions {
   readonly quiet?: boolean;
 }
 
+const newClient: Scope = {
+  description: "a new client, which needs the address of a node",
+  includes: (urls) => urls.length > 0,
+};
+
 export function addLogin(program: Command): void {
-  program
-    .command("login [url...]")
-    .summary("make yourself known to a cluster, and remember it")
-    .description(
-      "Registers a new client, or takes the one you have, and keeps its secret in a profile that only you can read. The profile is used " +
-        "from then on. Without an address, the client of the profile in use goes on, and --operator adds the admin token. Secrets are asked " +
-        "for, or come from DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN; never from the command line.",
-    )
-    .option("--name <profile>", "what to call the profile; if left out, as DEPOSITO_PROFILE says, or default")
-    .option("--client-id <id>", "go on as this client")
-    .option("--label <text>", "what a new client is called in the cluster")
-    .option("--operator", "keep the admin token, too")
-    .option("--only", "use only the nodes that are named, not the others that they know")
-    .addOption(authorityOption())
-    .option("--json", "one JSON object per line, for programs")
-    .option("-q, --quiet", "no progress and no notes")
-    .action((urls: string[], options: LoginOptions) => inSession(options, (session) => login(session, urls, options)));
+  withOptionRules(
+    program
+      .command("login [url...]")
+      .summary("make yourself known to a cluster, and remember it")
+      .description(
+        "Registers a new client, or takes the one you have, and keeps its secret in a profile that only you can read. The profile is used " +
+          "from then on. Without an address, the client of the profile in use goes on, and --operator adds the admin token. Secrets are asked " +
+          "for, or come from DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN; never from the command line.",
+      )
+      .option("--name <profile>", "what to call the profile; if left out, as DEPOSITO_PROFILE says, or default")
+      .option("--client-id <id>", "go on as this client")
+      .option("--label <text>", "what a new client is called in the cluster")
+      .option("--operator", "keep the admin token, too")
+      .option("--only", "use only the nodes that are named, not the others that they know")
+      .addOption(authorityOption())
+      .option("--json", "one JSON object per line, for programs")
+      .option("-q, --quiet", "no progress and no notes"),
+    {
+      "--name": "always",
+      "--client-id": "always",
+      "--label": { conflicts: ["--client-id"], only: newClient },
+      "--operator": "always",
+      "--only": "always",
+      "--ca": "always",
+      "--json": "always",
+      "--quiet": "always",
+    },
+  ).action((urls: string[], options: LoginOptions) => inSession(options, (session) => login(session, urls, options)));
 }
 
 async function login(session: Session, urls: readonly string[], options: LoginOptions): Promise<void> {
@@ -100,7 +118,7 @@ async function identify(
   { clientId, label }: LoginOptions,
   adminToken: string | undefined,
 ): Promise<{ readonly clientId: string; readonly secret: string }> {
-  if (clientId === undefined) return await DepositoClient.register({ ...at, label, adminToken });
+  if (clientId === undefined) return await register({ ...at, label, adminToken }, session.output.texts);
   return {
     clientId,
     secret:

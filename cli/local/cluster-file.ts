@@ -4,6 +4,7 @@ import { createServer } from "node:net";
 import { join, resolve } from "node:path";
 import { listensAt } from "../../node/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
+import { secretText } from "../../node/base/secret-text.ts";
 import { loadConfig, type NodeConfig } from "../../node/config.ts";
 import { readEnvironmentFile, readJsonFile } from "../../node/settings-file.ts";
 import { writePrivate } from "../private-file.ts";
@@ -66,8 +67,8 @@ export function localNodes(options: {
 
 export function newSecrets(): Secrets {
   return {
-    DEPOSITO_SECRET: randomBytes(32).toString("base64url"),
-    DEPOSITO_ADMIN_TOKEN: randomBytes(32).toString("base64url"),
+    DEPOSITO_SECRET: secretText(randomBytes(32)),
+    DEPOSITO_ADMIN_TOKEN: secretText(randomBytes(32)),
   };
 }
 

@@ -5,6 +5,7 @@ import { namedAuthority, trustAuthority } from "../authority.ts";
 import { parseEndpoints } from "../endpoints.ts";
 import { keptSecret } from "../kept-secret.ts";
 import { shortPatience, withOtherNodes } from "../other-nodes.ts";
+import { register } from "../register.ts";
 import { Session } from "../session.ts";
 import { changeCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 
@@ -71,7 +72,13 @@ async function identify({ output, profiles, signal }: Session): Promise<Session>
   const clientId = typed === newClient ? "" : typed;
   const known: ClientOptions =
     clientId === ""
-      ? { ...at, ...(await DepositoClient.register(at)) }
+      ? {
+          ...at,
+          ...(await register(
+            { ...at, adminToken: process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined },
+            output.texts,
+          )),
+        }
       : {
           ...at,
           clientId,

@@ -1,11 +1,11 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { listensAt, type PortSettings, reachedAt, uselessAddresses } from "../../node/addresses.ts";
+import { listensAt, type PortSettings, reachedAt } from "../../node/addresses.ts";
 import { addressText } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { createLogger } from "../../node/base/logger.ts";
 import { type CertificateFiles, readCertificate } from "../../node/certificate.ts";
-import { type Config, type NodeConfig, readConfig, secretVariables } from "../../node/config.ts";
+import { type Config, type NodeConfig, readConfig, secretVariables, startWarnings } from "../../node/config.ts";
 import { isLoopback } from "../../node/peers/encryption.ts";
 import { readEnvironmentFile } from "../../node/settings-file.ts";
 import { durationText, sizeText } from "../format.ts";
@@ -71,6 +71,7 @@ function groupPlan({
   nodes,
   defaultReplicas,
   keepVersionsDays,
+  registration,
   limits,
   repair,
   auditLog,
@@ -81,6 +82,7 @@ function groupPlan({
     `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} run`,
     `new files: ${defaultReplicas} replicas, up to ${sizeText(limits.maxFileBytes, "en")}`,
     `new clients: ${keepVersionsDays === 0 ? "what they replace or delete is gone at once" : `can have back for ${keepVersionsDays} days what they replace or delete`}`,
+    `registration: ${registration === "open" ? "anyone who reaches a node" : "operators only"}`,
     `a full disk: takes nothing more below ${sizeText(limits.minFreeBytes, "en")} of free room`,
     `a silent node: its replicas are made on others after ${durationText(repair.graceMs / 1000)}`,
     `changes and refusals: ${auditLog === undefined ? "not noted" : `noted in ${auditLog}`}`,
@@ -109,7 +111,8 @@ function certificatePlan(files: CertificateFiles | undefined): readonly string[]
   return [`clients: speak TLS; the certificate in ${files.certificate} ends at ${endsAt.toISOString()}`];
 }
 
-function doubtsOf({ nodes, defaultReplicas, auditLog }: Config): readonly string[] {
+function doubtsOf(config: Config): readonly string[] {
+  const { nodes, defaultReplicas, auditLog } = config;
   const doubts: string[] = [];
   const voters = nodes.filter(({ role }) => role === "voter").length;
   if (voters % 2 === 0)
@@ -118,7 +121,7 @@ function doubtsOf({ nodes, defaultReplicas, auditLog }: Config): readonly string
     doubts.push(`defaultReplicas: ${defaultReplicas} replicas need as many nodes, and there are ${nodes.length}`);
   if (auditLog !== undefined && !existsSync(dirname(auditLog)))
     doubts.push(`auditLog: there is no folder ${dirname(auditLog)} here, and lines that cannot be written are lost`);
-  for (const node of nodes) doubts.push(...uselessAddresses(node).map((advice) => `nodes: ${node.id}: ${advice}`));
+  for (const node of nodes) doubts.push(...startWarnings(config, node).map((advice) => `nodes: ${node.id}: ${advice}`));
   const local = nodes.filter(({ peer }) => isLoopback(peer.host));
   if (local.length > 0 && local.length < nodes.length)
     doubts.push(`nodes: other machines cannot reach ${idsOf(local)} at a loopback address; name one that they can`);

@@ -23,8 +23,12 @@ export interface MadeFile {
 /** The files that every machine gets; only one of them has secrets. */
 export function machineFiles({ cluster, hosts, starter }: Setup): readonly MadeFile[] {
   const dataDir = starter === "compose" ? "/data" : "/var/lib/deposito";
-  const file: Pick<ClusterFile, "cluster" | "keepVersionsDays"> & { readonly nodes: readonly unknown[] } = {
+  const file: Pick<ClusterFile, "cluster" | "registration" | "keepVersionsDays"> & {
+    readonly nodes: readonly unknown[];
+  } = {
     cluster,
+    // Other machines reach these nodes, and a client has no quota until an operator sets one.
+    registration: "admin",
     keepVersionsDays,
     nodes: hosts.map((host, index) => ({
       id: nodeId(index),

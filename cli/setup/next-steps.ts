@@ -50,6 +50,8 @@ export function nextSteps(
     "",
     texts.onceRunning,
     "",
-    `  deposito login ${apiUrl({ api: { host: first, port: ports.api } })}`,
+    `  deposito login ${apiUrl({ api: { host: first, port: ports.api } })} --operator`,
+    "",
+    texts.furtherClients,
   ];
 }

@@ -123,7 +123,6 @@ export const english = {
   lockedUntil: (time: string) => `locked until ${time}`,
   held: "under legal hold",
   staysLocked: (lock: string) => `stays as a former version, ${lock}`,
-  days: (days: number) => (days < 1 ? `${Math.round(days * 24)} h` : `${days} d`),
   laterCount: (replicas: number, age: string) => `${replicas} after ${age}`,
   wouldDelete: (files: number, size: string) => `would delete ${files} files, ${size}`,
   wouldRecount: (files: number, copied: string, freed: string) =>
@@ -133,6 +132,29 @@ export const english = {
   wouldKeepCount: (files: number) =>
     `${files} files would keep their count, which was asked for or is from before there were rules`,
   wouldReach: (files: number) => `of ${files} files, none would change now`,
+  wouldDeleteVersions: (count: number, size: string) =>
+    `would permanently delete ${count === 1 ? "1 version" : `${count} versions`}, ${size}`,
+  wouldShortenVersions: (count: number) =>
+    count === 1
+      ? "1 version would expire sooner than it does now"
+      : `${count} versions would expire sooner than they do now`,
+  wouldAbortUploads: (count: number) =>
+    `would abort ${count === 1 ? "1 unfinished upload" : `${count} unfinished uploads`}`,
+  versionsNotCounted: "may permanently delete versions or abort uploads: this node is too old to count them",
+  meansMinutes: (count: number) =>
+    count === 1
+      ? "1m is 1 minute; for 1 month write 30d"
+      : `${count}m is ${count} minutes; for ${count} months write ${30 * count}d`,
+  confirmRules: "Change the rules?",
+  versionsForever: (count: number) =>
+    `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,
+  wouldRevert: (name: string, version: string, replaced?: string) =>
+    `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
+  plannedReverts: { reverted: "files would be reverted", deleted: "later files would be deleted" },
+  confirmRevert: "Revert, and delete the later files?",
+  undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
+  revertsFolderOnly: (name: string) =>
+    `${name} is a folder and a file; this is for the folder. For the file: deposito revert ${name} --to VERSION`,
   reverts: {
     reverted: "files are what they were",
     deleted: "later files are deleted",
@@ -152,6 +174,7 @@ export const english = {
   drains: "gives its replicas to others, and stays a member",
   drained: "has no replicas left, and stays a member",
   heldUp: (node: string) => `${node} keeps replicas that no other node can take:`,
+  listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",
   cluster: {
     led: (name: string, leader: string, term: number) => `${name}: ${leader} leads, term ${term}`,
@@ -187,6 +210,9 @@ export const english = {
     `only the secret in this profile opens the files of client ${clientId}, and the cluster does not say now whether there are any`,
   onlySecretHint: (profile: string) =>
     `deposito profile recovery ${profile} prints a line that brings them back; --force forgets the profile without a question`,
+  registrationClosed: "only operators can register clients at this cluster",
+  registrationClosedHint:
+    "deposito login URL --operator asks for the admin token; or get a client from an operator, and add --client-id",
   wrongToken: "this is not the admin token of the cluster; what was kept stays",
   wrongTokenHint: "it is adminToken in the configuration of each node, or DEPOSITO_ADMIN_TOKEN in its secrets",
   renewToken: "deposito login --operator takes the new admin token",
@@ -310,7 +336,9 @@ export const english = {
       none: (version: string) => `with deposito ${version} installed, as the account that owns /var/lib/deposito`,
     },
     on: (host: string) => `on ${host}`,
-    onceRunning: "Once all of them run:",
+    onceRunning:
+      "Once all of them run, register the first client. This asks for DEPOSITO_ADMIN_TOKEN from secrets.env:",
+    furtherClients: 'Only operators can register clients ("registration": "admin" in cluster.json).',
   },
 
   menu: {

@@ -123,7 +123,6 @@ export const portuguese: Texts = {
   lockedUntil: (time) => `bloqueada até ${time}`,
   held: "sob retenção legal",
   staysLocked: (lock) => `fica como versão anterior, ${lock}`,
-  days: (days) => (days < 1 ? `${Math.round(days * 24)} h` : `${days} d`),
   laterCount: (replicas, age) => `${replicas} após ${age}`,
   wouldDelete: (files, size) => `apagaria ${files} arquivos, ${size}`,
   wouldRecount: (files, copied, freed) =>
@@ -133,6 +132,26 @@ export const portuguese: Texts = {
   wouldKeepCount: (files) =>
     `${files} arquivos manteriam seu número de réplicas, que foi pedido ou é de antes de haver regras`,
   wouldReach: (files) => `de ${files} arquivos, nenhum mudaria agora`,
+  wouldDeleteVersions: (count, size) =>
+    `apagaria para sempre ${count === 1 ? "1 versão" : `${count} versões`}, ${size}`,
+  wouldShortenVersions: (count) =>
+    `${count === 1 ? "1 versão expiraria" : `${count} versões expirariam`} mais cedo do que agora`,
+  wouldAbortUploads: (count) => `cancelaria ${count === 1 ? "1 envio inacabado" : `${count} envios inacabados`}`,
+  versionsNotCounted: "pode apagar versões para sempre ou cancelar envios: este nó é antigo demais para contá-los",
+  meansMinutes: (count) =>
+    count === 1
+      ? "1m é 1 minuto; para 1 mês escreva 30d"
+      : `${count}m são ${count} minutos; para ${count} meses escreva ${30 * count}d`,
+  confirmRules: "Mudar as regras?",
+  versionsForever: (count) =>
+    `${count === 1 ? "1 versão seria apagada" : `${count} versões seriam apagadas`} para sempre.`,
+  wouldRevert: (name, version, replaced) =>
+    `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
+  plannedReverts: { reverted: "arquivos seriam restaurados", deleted: "arquivos posteriores seriam apagados" },
+  confirmRevert: "Restaurar, e apagar os arquivos posteriores?",
+  undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
+  revertsFolderOnly: (name) =>
+    `${name} é uma pasta e um arquivo; isto vale para a pasta. Para o arquivo: deposito revert ${name} --to VERSÃO`,
   reverts: {
     reverted: "arquivos são o que eram",
     deleted: "arquivos posteriores foram apagados",
@@ -152,6 +171,7 @@ export const portuguese: Texts = {
   drains: "passa suas réplicas a outros, e continua membro",
   drained: "não tem mais réplicas, e continua membro",
   heldUp: (node) => `${node} guarda réplicas que nenhum outro nó pode receber:`,
+  listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros, e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",
   cluster: {
     led: (name, leader, term) => `${name}: ${leader} lidera, mandato ${term}`,
@@ -186,6 +206,9 @@ export const portuguese: Texts = {
     `só o segredo neste perfil abre os arquivos do cliente ${clientId}, e o cluster não diz agora se há algum`,
   onlySecretHint: (profile) =>
     `deposito profile recovery ${profile} mostra uma linha que os traz de volta; --force esquece o perfil sem perguntar`,
+  registrationClosed: "só operadores podem registrar clientes neste cluster",
+  registrationClosedHint:
+    "deposito login URL --operator pede o token de administração; ou peça um cliente a um operador, e acrescente --client-id",
   wrongToken: "este não é o token de administração do cluster; o que estava guardado fica",
   wrongTokenHint: "é adminToken na configuração de cada nó, ou DEPOSITO_ADMIN_TOKEN nos segredos dele",
   renewToken: "deposito login --operator recebe o novo token de administração",
@@ -304,7 +327,9 @@ export const portuguese: Texts = {
       none: (version) => `com o deposito ${version} instalado, na conta dona de /var/lib/deposito`,
     },
     on: (host) => `em ${host}`,
-    onceRunning: "Quando todas funcionarem:",
+    onceRunning:
+      "Quando todas funcionarem, registre o primeiro cliente. Isto pede o DEPOSITO_ADMIN_TOKEN de secrets.env:",
+    furtherClients: 'Só operadores podem registrar clientes ("registration": "admin" em cluster.json).',
   },
 
   menu: {

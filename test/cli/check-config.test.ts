@@ -21,7 +21,7 @@ function saved(t: TestContext, content: object, mode = 0o600): string {
 const three = ["n1", "n2", "n3"].map((id, index) => nodeAt(id, `10.0.0.${index + 1}`));
 
 test("check-config: says where each node listens and stores, and where each secret was found", (t) => {
-  const config = saved(t, { cluster: "shop", adminToken: secrets.adminToken, nodes: three });
+  const config = saved(t, { cluster: "shop", registration: "admin", adminToken: secrets.adminToken, nodes: three });
   const { plan, doubts, problems } = checkConfig({ config, node: "n2" }, { DEPOSITO_SECRET: secrets.secret });
   assert.deepEqual([doubts, problems], [[], []]);
   for (const line of [
@@ -60,7 +60,7 @@ test("check-config: what is allowed and seldom meant is pointed out", (t) => {
   const nodes = [nodeAt("n1", "127.0.0.1"), nodeAt("n2", "10.0.0.2")];
   const config = saved(
     t,
-    { cluster: "shop", ...secrets, defaultReplicas: 3, auditLog: "absent/audit.log", nodes },
+    { cluster: "shop", registration: "admin", ...secrets, defaultReplicas: 3, auditLog: "absent/audit.log", nodes },
     0o644,
   );
   const { doubts, problems } = checkConfig({ config }, {});
@@ -91,4 +91,14 @@ test("check-config: ends with 0 where the nodes would start, and otherwise with 
   const bad = await runDeposito(["check-config", config, "--node", "n4"], {});
   assert.deepEqual([bad.code, bad.stdout], [1, ""]);
   assert.match(bad.stderr, /cannot be used yet:\n {2}there is no node n4; its nodes are n1, n2, n3\n$/);
+});
+
+test("check-config: warns where other machines can register clients", (t) => {
+  const doubtsAt = (host: string) =>
+    checkConfig(
+      { config: saved(t, { cluster: "shop", ...secrets, defaultReplicas: 1, nodes: [nodeAt("n1", host)] }) },
+      {},
+    ).doubts;
+  assert.match(doubtsAt("10.0.0.1").join(), /registration/);
+  assert.deepEqual(doubtsAt("127.0.0.1"), []);
 });

@@ -3,7 +3,7 @@ import fs, { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
-import { keepSecrets, planCluster } from "../../cli/local/cluster-file.ts";
+import { keepSecrets, newSecrets, planCluster } from "../../cli/local/cluster-file.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 test("Own clusters: a file that the nodes would refuse is refused with the cause before any of them starts", (t) => {
@@ -53,4 +53,12 @@ test("Own clusters: the pages that may use one are those that a start named last
   assert.deepEqual(plan("http://localhost:5173", "http://a").file.corsOrigins, ["http://localhost:5173", "http://a"]);
   assert.deepEqual(plan(), plan("http://localhost:5173", "http://a"));
   assert.deepEqual(plan("*").file.corsOrigins, ["*"]);
+});
+
+test("Cluster file: no generated secret begins with a dash, which programs would read as an option", () => {
+  const secrets = Array.from({ length: 2000 }, () => Object.values(newSecrets()) as string[]).flat();
+  assert.deepEqual(
+    secrets.filter((secret) => secret.startsWith("-")),
+    [],
+  );
 });

@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { checkConfig } from "../../cli/node/check-config.ts";
 import { type Starter, starters } from "../../cli/setup/starters.ts";
 import { unitName } from "../../cli/setup/systemd-unit.ts";
+import { adminToken, startApi } from "../api/support/running-api.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { Terminal } from "../support/terminal.ts";
@@ -97,4 +98,20 @@ test("init: systemd finds no mistake in the unit, and little that it leaves open
   // Ten times the level from 0 to 10; systemd calls up to 1.9 "OK".
   const judged = analyze("security", "--offline=true", "--threshold=19", unit);
   assert.equal(judged.status, 0, judged.stdout);
+});
+
+test("init: only operators register clients, and the next steps make the first one", async (t) => {
+  const folder = temporaryFolder(t);
+  const { stdout } = await runDeposito(["init", ...machines, "--start", "none", "--out", folder], english);
+  const { registration } = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8"));
+  assert.equal(registration, "admin");
+  const [step = ""] = /login http.*/.exec(stdout) ?? [];
+  const url = `http://127.0.0.1:${(await startApi({ registration })).port}`;
+  const environment = { ...english, DEPOSITO_PROFILES: join(folder, "profiles.json") };
+  const stranger = await runDeposito(["login", url], environment);
+  assert.equal(stranger.code, 4);
+  assert.match(stranger.stderr, /only operators can register.*\nhint: .*--operator/);
+  const args = step.replace(/http\S+/, url).split(" ");
+  const operator = await runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  assert.equal(operator.code, 0, operator.stderr);
 });
