@@ -3,6 +3,7 @@ import { Command } from "commander";
 import type { CheckOptions } from "./node/check-config.ts";
 import type { BackupOptions, NodeChoice, RestoreOptions } from "./node/commands.ts";
 import { endBecauseOf } from "./node/ending.ts";
+import { withOptionRules } from "./option-rules.ts";
 
 /** Those that a node's machine runs; all others speak to nodes. */
 const nodeCommands = ["serve", "check-config", "backup", "restore"];
@@ -27,45 +28,56 @@ export async function createProgram(first?: string): Promise<Command> {
 
 const secrets = ["--secrets <file>", "lines such as DEPOSITO_SECRET=…, for what the environment does not set"] as const;
 
+const nodeChoice = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
+
 function addNodeCommands(program: Command): void {
   program.commandsGroup("A node:");
-  program
-    .command("serve")
-    .description("run one node in the foreground")
-    .requiredOption("--config <file>", "the cluster's configuration file")
-    .requiredOption("--node <id>", "which of its nodes to run")
-    .option(...secrets)
-    .action((options: NodeChoice) => reporting(async () => (await import("./node/commands.ts")).serve(options)));
-  program
-    .command("check-config <file>")
-    .summary("say all that is wrong with a configuration, or what the nodes would do")
-    .description(
-      "Reads a configuration as the node does, and starts nothing. Says all that is wrong with it at once, and ends with 1; or says what the " +
-        "nodes would do with it.",
-    )
-    .option("--node <id>", "only what this node would do")
-    .option(...secrets)
-    .action((config: string, options: Omit<CheckOptions, "config">) =>
-      reporting(async () => (await import("./node/commands.ts")).check({ ...options, config })),
-    );
-  program
-    .command("backup")
-    .description("save the metadata of the group, without the files' bytes, to a file")
-    .requiredOption("--config <file>", "the cluster's configuration file")
-    .requiredOption("--node <id>", "which of its nodes to ask")
-    .option(...secrets)
-    .requiredOption("--out <file>", "where the backup goes")
-    .option("--offline", "read the directory of the node, which must be stopped, instead of asking it", false)
-    .action((options: BackupOptions) => reporting(async () => (await import("./node/commands.ts")).backup(options)));
-  program
-    .command("restore")
-    .description("prepare the directory of one node for a new group that begins with a backup")
-    .requiredOption("--config <file>", "the configuration of the new group")
-    .requiredOption("--node <id>", "which of its nodes to prepare")
-    .option(...secrets)
-    .requiredOption("--from <file>", "the backup, the same for every node")
-    .option("--replace", "give up the metadata that the directory holds; blobs are kept in any case", false)
-    .action((options: RestoreOptions) => reporting(async () => (await import("./node/commands.ts")).restore(options)));
+  withOptionRules(
+    program
+      .command("serve")
+      .description("run one node in the foreground")
+      .requiredOption("--config <file>", "the cluster's configuration file")
+      .requiredOption("--node <id>", "which of its nodes to run")
+      .option(...secrets),
+    nodeChoice,
+  ).action((options: NodeChoice) => reporting(async () => (await import("./node/commands.ts")).serve(options)));
+  withOptionRules(
+    program
+      .command("check-config <file>")
+      .summary("say all that is wrong with a configuration, or what the nodes would do")
+      .description(
+        "Reads a configuration as the node does, and starts nothing. Says all that is wrong with it at once, and ends with 1; or says what the " +
+          "nodes would do with it.",
+      )
+      .option("--node <id>", "only what this node would do")
+      .option(...secrets),
+    { "--node": "always", "--secrets": "always" },
+  ).action((config: string, options: Omit<CheckOptions, "config">) =>
+    reporting(async () => (await import("./node/commands.ts")).check({ ...options, config })),
+  );
+  withOptionRules(
+    program
+      .command("backup")
+      .description("save the metadata of the group, without the files' bytes, to a file")
+      .requiredOption("--config <file>", "the cluster's configuration file")
+      .requiredOption("--node <id>", "which of its nodes to ask")
+      .option(...secrets)
+      .requiredOption("--out <file>", "where the backup goes")
+      .option("--offline", "read the directory of the node, which must be stopped, instead of asking it", false)
+      .option("--ca <file>", "the certificate of the authority that the node's certificate comes from"),
+    { ...nodeChoice, "--out": "always", "--offline": "always", "--ca": { conflicts: ["--offline"] } },
+  ).action((options: BackupOptions) => reporting(async () => (await import("./node/commands.ts")).backup(options)));
+  withOptionRules(
+    program
+      .command("restore")
+      .description("prepare the directory of one node for a new group that begins with a backup")
+      .requiredOption("--config <file>", "the configuration of the new group")
+      .requiredOption("--node <id>", "which of its nodes to prepare")
+      .option(...secrets)
+      .requiredOption("--from <file>", "the backup, the same for every node")
+      .option("--replace", "give up the metadata that the directory holds; blobs are kept in any case", false),
+    { ...nodeChoice, "--from": "always", "--replace": "always" },
+  ).action((options: RestoreOptions) => reporting(async () => (await import("./node/commands.ts")).restore(options)));
 }
 
 async function reporting(act: () => Promise<void>): Promise<void> {

@@ -5,6 +5,7 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Agent, request } from "undici";
+import { isUnproven, networkError } from "../../client/failures.ts";
 import { type BackupHeader } from "../../node/backup/format.ts";
 import { withLogTail } from "../../node/backup/log-tail.ts";
 import { readBackup } from "../../node/backup/read.ts";
@@ -26,6 +27,8 @@ export interface BackupOptions {
   readonly adminToken: string;
   /** The file with the certificate by which the node is known, if it speaks TLS. */
   readonly certificate?: string | undefined;
+  /** Certificates in PEM that are trusted instead of `certificate`, which other nodes need not share. */
+  readonly ca?: string | undefined;
   /** The path of the backup; an existing file is replaced once the new one is complete. */
   readonly out: string;
   /** From the directory of the node, which does not run, instead of from the running node. */
@@ -52,10 +55,10 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   return { header, sizeBytes };
 }
 
-async function* fromNode({ own, adminToken, certificate, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
+async function* fromNode({ own, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
   const url = `${apiUrl(own, certificate !== undefined)}/v1/cluster/backup`;
   // Whoever issued the certificate need not be known here.
-  const connect = certificate && { ca: readSettingsBytes(certificate), allowPartialTrustChain: true };
+  const connect = certificate && { ca: ca ?? readSettingsBytes(certificate), allowPartialTrustChain: true };
   const dispatcher = new Agent(connect ? { connect } : {});
   const headers = { authorization: `Bearer ${adminToken}` };
   try {
@@ -64,9 +67,12 @@ async function* fromNode({ own, adminToken, certificate, stop }: BackupOptions):
     yield* answer.body as AsyncIterable<Buffer>;
   } catch (error) {
     if (error instanceof DepositoError) throw error;
+    const advice = isUnproven(networkError(error))
+      ? "--ca names a file with the certificate of its authority"
+      : "ask a node that runs, or stop this one and use --offline on its machine";
     throw new DepositoError(
       "peer-unreachable",
-      `node ${own.id} at ${own.api.host}:${own.api.port} ${whyOf(error)}: ask a node that runs, or stop this one and use --offline on its machine`,
+      `node ${own.id} at ${own.api.host}:${own.api.port} ${whyOf(error)}: ${advice}`,
       { cause: error },
     );
   } finally {

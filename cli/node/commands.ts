@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import type { BackupHeader } from "../../node/backup/format.ts";
 import { systemClock } from "../../node/base/clock.ts";
@@ -11,10 +12,12 @@ import { readEnvironmentFile } from "../../node/settings-file.ts";
 import { refuseForeign } from "../../node/storage/data-directory.ts";
 import { makePrivate, ownAccountOnly } from "../../node/storage/system/private-folder.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
+import { namedAuthority } from "../authority.ts";
 import { endAtOnce } from "../end-at-once.ts";
 import { onEndSignal } from "../end-signals.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { printed } from "../shown-text.ts";
+import { textsFor } from "../texts/texts.ts";
 import { saveBackup } from "./backup.ts";
 import { type CheckOptions, checkConfig } from "./check-config.ts";
 import { endBecauseOf } from "./ending.ts";
@@ -36,6 +39,7 @@ export interface NodeChoice {
 export interface BackupOptions extends NodeChoice {
   readonly out: string;
   readonly offline: boolean;
+  readonly ca?: string;
 }
 
 export interface RestoreOptions extends NodeChoice {
@@ -60,9 +64,20 @@ export async function backup(options: BackupOptions): Promise<void> {
   const { out, offline } = options;
   const logger = createLogger({ node: own.id }, "warn", process.stderr.fd);
   const { adminToken, tls } = config;
-  const asked = { own, adminToken, certificate: tls?.certificate, out, offline, logger };
+  if (tls === undefined && options.ca !== undefined)
+    throw new DepositoError("config-invalid", `--ca is for nodes with TLS, and ${options.config} has no tls`);
+  const ca = tls === undefined || offline ? undefined : trustedFor(tls.certificate, options.ca);
+  const asked = { own, adminToken, certificate: tls?.certificate, ca, out, offline, logger };
   const { header, sizeBytes } = await untilTold((stop) => saveBackup({ ...asked, stop }));
   say(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and whole`);
+}
+
+/** `--ca` alone. `DEPOSITO_CA` may be meant for a proxy or another cluster, so this machine's certificate stays trusted beside it. */
+function trustedFor(certificate: string, option: string | undefined): string | undefined {
+  const texts = textsFor(process.env);
+  const named = namedAuthority(option, process.env, texts);
+  if (named === undefined || option !== undefined || !existsSync(certificate)) return named;
+  return `${named}\n${namedAuthority(certificate, {}, texts)}`;
 }
 
 /** `deposito restore` */
