@@ -1,6 +1,8 @@
+import { isSigned } from "../client/answers.ts";
 import { type ClusterNodeJson, DepositoClient } from "../client/index.ts";
 import { apiUrl } from "./api-url.ts";
 import type { Profile, Profiles } from "./profiles.ts";
+import type { SilentNodes } from "./silent-nodes.ts";
 
 interface KnownClient {
   readonly endpoints: readonly string[];
@@ -58,20 +60,68 @@ export async function followNodes(
   const told = toldBy(nodes, endpoints);
   // While a node is down, an address that does not answer may be that node's, by a name that the cluster does not use.
   if (members.every((member) => told.includes(member)) || nodes.some(({ state }) => state === "down")) return;
-  profiles.follow(name, await withOtherNodes({ endpoints, members, clientId, secret }, signal, client));
+  profiles.follow(name, profile, await withOtherNodes({ endpoints, members, clientId, secret }, signal, client));
 }
 
-/** The addresses of the nodes by the cluster. Credentials that were given to a node by TLS are not sent to others in the clear. */
+/**
+ * Adds the nodes that joined the cluster to a profile that already reaches nodes at the addresses which the cluster reports. A profile
+ * made with `--only`, or through a proxy or a forwarded port, does not, and stays as it is.
+ */
+export async function learnNodes(
+  profiles: Profiles,
+  name: string,
+  { client, silentNodes }: { readonly client: Pick<DepositoClient, "cluster">; readonly silentNodes: SilentNodes },
+  signal: AbortSignal,
+): Promise<void> {
+  const profile = profiles.find(name);
+  if (profile?.clientId === undefined || profile.secret === undefined) return;
+  const { endpoints, clientId, secret } = profile;
+  const members = membersOf(profile);
+  if (members.length === 0) return;
+  const { nodes } = await client.cluster({ signal: withinAnswerLimit(signal) });
+  if (!toldBy(nodes, endpoints).some((url) => members.includes(url))) return;
+  const staying = nodes.filter(({ state, membership }) => state === "up" && membership !== "leaving");
+  const unknown = [...new Set(toldBy(staying, endpoints))].filter(
+    (url) => !endpoints.includes(url) && !silentNodes.has(url),
+  );
+  const answers = await Promise.all(unknown.map((url) => answersTo({ endpoints, clientId, secret }, url, signal)));
+  // So that a node behind a firewall does not delay every command.
+  for (const url of unknown.filter((_, index) => !answers[index])) silentNodes.add(url);
+  const added = unknown.filter((_, index) => answers[index]);
+  if (added.length > 0)
+    profiles.follow(name, profile, { endpoints: [...endpoints, ...added], members: [...members, ...added] });
+}
+
+/**
+ * The addresses of the nodes by the cluster. Credentials that were given to a node by TLS are not sent to others in the clear, and a
+ * loopback address of a remote cluster would lead to a program on this machine.
+ */
 function toldBy(nodes: readonly ClusterNodeJson[], endpoints: readonly string[]): readonly string[] {
   const isSecure = endpoints.some((endpoint) => endpoint.startsWith("https:"));
   const told = nodes.map((node) => node.url ?? apiUrl(node));
-  return isSecure ? told.filter((url) => url.startsWith("https:")) : told;
+  const isLocal = endpoints.some(isOnThisMachine);
+  return told.filter((url) => (!isSecure || url.startsWith("https:")) && (isLocal || !isOnThisMachine(url)));
+}
+
+function isOnThisMachine(url: string): boolean {
+  return /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
+}
+
+function withinAnswerLimit(signal: AbortSignal): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(answerLimitMs)]);
 }
 
 async function answersTo(known: KnownClient, endpoint: string, signal: AbortSignal): Promise<boolean> {
   const client = new DepositoClient({ ...known, endpoints: [endpoint], retry: { limitMs: 0 } });
   try {
-    await client.account({ signal: AbortSignal.any([signal, AbortSignal.timeout(answerLimitMs)]) });
+    const limited = withinAnswerLimit(signal);
+    // Without a certificate to prove it, the address may be that of another program here, which must not get the secret.
+    if (endpoint.startsWith("http:") && !known.endpoints.includes(endpoint)) {
+      const answer = await fetch(`${endpoint}/livez`, { signal: limited, redirect: "error" });
+      await answer.body?.cancel();
+      if (!isSigned(answer)) return false;
+    }
+    await client.account({ signal: limited });
     return true;
   } catch {
     signal.throwIfAborted();

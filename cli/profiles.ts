@@ -97,11 +97,11 @@ export class Profiles {
     this.#change((stored) => ({ ...stored, current: name }));
   }
 
-  /** Keeps where the nodes are now, and all else as it is. */
-  follow(name: string, nodes: Pick<Profile, "endpoints" | "members">): void {
+  /** Keeps where the nodes are now, and all else as it is; unless a login has replaced `seen`, the profile as it was read. */
+  follow(name: string, seen: Profile, nodes: Pick<Profile, "endpoints" | "members">): void {
     this.#change((stored) => {
       const profile = stored.profiles[name];
-      return profile === undefined
+      return profile === undefined || profile.endpoints.join() !== seen.endpoints.join()
         ? stored
         : { ...stored, profiles: { ...stored.profiles, [name]: { ...profile, ...nodes } } };
     });

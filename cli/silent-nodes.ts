@@ -21,6 +21,10 @@ export class SilentNodes {
     return [...endpoints.filter((each) => !(each in silent)), ...endpoints.filter((each) => each in silent)];
   }
 
+  has(endpoint: string): boolean {
+    return endpoint in this.#read();
+  }
+
   add(endpoint: string): void {
     try {
       mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
