@@ -30,6 +30,7 @@ import { addStatus } from "./commands/status.ts";
 import { addSync } from "./commands/sync.ts";
 import { addWhatIf } from "./commands/what-if.ts";
 import { exitCodes } from "./exit-codes.ts";
+import { withOptionRules } from "./option-rules.ts";
 
 /** The groups of commands in the help. */
 const groups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
@@ -64,7 +65,7 @@ export function addClientCommands(program: Command): void {
     program.commandsGroup(title);
     for (const add of commands) add(program);
   }
-  program.version(version);
+  withOptionRules(program.version(version), { "--version": "always" });
   program.addHelpText("after", () => {
     const lines = Object.values(exitCodes).map(({ code, meaning }) => `  ${String(code).padEnd(5)}${meaning}`);
     return `\nExit codes:\n${lines.join("\n")}\n\nWithout a command, on a terminal: a menu.`;

@@ -35,6 +35,18 @@ export function durationText(seconds: number): string {
   return `${Math.floor(whole / 3600)}:${padded(Math.floor((whole % 3600) / 60))} h`;
 }
 
+/** `7 d`, `36 h`, `6 min`: in the largest unit that needs no rounding. */
+export function ageText(seconds: number): string {
+  const whole = Math.round(seconds);
+  const units = [
+    ["d", 86_400],
+    ["h", 3600],
+    ["min", 60],
+  ] as const;
+  const [unit, length] = units.find(([, each]) => whole % each === 0) ?? ["s", 1];
+  return `${whole / length} ${unit}`;
+}
+
 /** `2026-03-01 12:00`, where this program runs. */
 export function timeText(iso: string): string {
   const time = new Date(iso);

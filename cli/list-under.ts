@@ -37,3 +37,9 @@ export function noneUnder({ output }: Session, prefix: string): CommandError {
   if (prefix === "") return new CommandError("notFound", texts.noneAtAll);
   return new CommandError("notFound", texts.noneUnder(prefix), texts.noneUnderHint);
 }
+
+/** Reads no more than the first item. */
+export async function hasAny(items: AsyncIterable<unknown>): Promise<boolean> {
+  for await (const _item of items) return true;
+  return false;
+}

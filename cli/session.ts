@@ -15,7 +15,7 @@ import { onEndSignal } from "./end-signals.ts";
 import { type Ending, exitCodes } from "./exit-codes.ts";
 import { type Failure, failureOf } from "./failure.ts";
 import { type IdentityOptions, identify } from "./identity.ts";
-import { followNodes } from "./other-nodes.ts";
+import { followNodes, learnNodes } from "./other-nodes.ts";
 import { Output } from "./output.ts";
 import { PausedUploads } from "./paused-uploads.ts";
 import { type Profile, Profiles } from "./profiles.ts";
@@ -54,6 +54,7 @@ export class Session {
   #pausedUploads: PausedUploads | undefined;
   #ending: Ending = "done";
   #attempts = 0;
+  #succeeded = 0;
   #failed = 0;
   /** The first ones. */
   readonly #failures: Failure[] = [];
@@ -125,11 +126,15 @@ export class Session {
   /** Does one of several things. A failure is reported, and is thrown only if the others would fail for the same reason. */
   async attempt(subject: string, act: () => Promise<void>): Promise<void> {
     this.#attempts += 1;
+    const succeededBefore = this.#succeeded;
     try {
       await act();
+      this.#succeeded += 1;
     } catch (error) {
-      const { ending } = failureOf(error, this.output.texts);
-      if (ending === "interrupted" || ending === "refused" || error instanceof NodesUnreachable) throw error;
+      const { ending, slug } = failureOf(error, this.output.texts);
+      // Nothing got through while this was retried: each of the others would wait out the timeout too.
+      const isStuck = slug === "no-quorum" && this.#succeeded === succeededBefore;
+      if (ending === "interrupted" || ending === "refused" || error instanceof NodesUnreachable || isStuck) throw error;
       this.fail(error, subject);
     }
   }
@@ -214,13 +219,22 @@ export class Session {
     return new CommandError("usage", notLoggedIn, notLoggedInHint);
   }
 
-  /** After a node of the profile did not answer: it may have been removed, and would be waited for again and again. */
+  /** Updates the profile's nodes: new ones take over when the old ones are gone, and a removed one would be waited for again and again. */
   async followNodes(): Promise<void> {
-    const { profile = this.profiles.current, endpoint } = this.#options;
-    const isNamed = endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
-    const isOver = this.#ending === "unavailable" || this.signal.aborted;
-    if (!this.#hasSilentNode || isNamed || isOver || profile === undefined || this.#client === undefined) return;
-    await followNodes(this.profiles, profile, this.#client, this.signal).catch(() => undefined); // another command may do it
+    const client = this.#client ?? this.#operator;
+    const isNamed = this.#options.endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
+    const isOver = this.#ending === "unavailable" || this.#ending === "refused" || this.signal.aborted;
+    if (client === undefined || isNamed || isOver) return;
+    try {
+      const { profile = this.profiles.current } = this.#options;
+      // During a long command, a profile of another cluster may have become the one in use.
+      if (profile === undefined || this.profiles.find(profile)?.endpoints.join() !== this.endpoints.join()) return;
+      if (this.#hasSilentNode && this.#client !== undefined)
+        await followNodes(this.profiles, profile, this.#client, this.signal);
+      await learnNodes(this.profiles, profile, { client, silentNodes: this.#silentNodes }, this.signal);
+    } catch {
+      // The command itself is done, and the next one tries again.
+    }
   }
 
   /** Reports each node once, however often it is asked again. */

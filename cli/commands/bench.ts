@@ -37,6 +37,7 @@ export function addBench(program: Command): void {
       .option("--parallel <count>", "so many requests at a time", wholeNumber(1, 1024), 16)
       .option("--size <bytes>", "of each file, such as 4KiB or 10MiB", byteSize, 4096)
       .option("-r, --replicas <count>", "how many replicas to keep", wholeNumber(1)),
+    { "--seconds": "always", "--parallel": "always", "--size": "always", "--replicas": "always" },
   ).action((options: BenchOptions) => inSession(options, (session) => bench(session, options)));
 }
 

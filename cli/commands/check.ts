@@ -31,6 +31,7 @@ export function addCheck(program: Command): void {
       .option("--prefix <text>", "comes before every name, such as photos/")
       .option("--verify", "have each node read its replica again, to the end")
       .option(...copyLinks),
+    { "--name": "always", "--prefix": "always", "--verify": "always", "--copy-links": "always" },
   ).action((paths: string[], options: CheckOptions) => inSession(options, (session) => check(session, paths, options)));
 }
 

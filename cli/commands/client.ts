@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
+import { canAsk, confirm } from "../confirm.ts";
 import { sizeText, timeText } from "../format.ts";
 import { byteSize, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
@@ -54,6 +55,7 @@ export function addClient(program: Command): void {
       .option("--quota <size>", "the most that its files may have together, such as 10GiB; none for no limit", quotaOf)
       .option("--disable", "refuse it")
       .option("--enable", "let it in again"),
+    { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
   ).action((id: string, options: SetOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
@@ -69,6 +71,7 @@ export function addClient(program: Command): void {
           "A command that was interrupted is repeated, and goes on where it ended.",
       )
       .option("-f, --force", "do not ask"),
+    { "--force": "always" },
   ).action((id: string, options: RemoveOptions) => inSession(options, (session) => remove(session, id, options)));
 }
 
@@ -88,18 +91,15 @@ async function remove(session: Session, id: string, { force = false }: RemoveOpt
   output.result({ clientId, label, files, bytes, removed: true }, `${output.texts.outcomes.removed}  ${clientId}`);
 }
 
-async function isConfirmed({ output, signal }: Session, client: ClientEntry): Promise<boolean> {
-  const { texts } = output;
+async function isConfirmed(session: Session, client: ClientEntry): Promise<boolean> {
+  const { texts } = session.output;
   const { clientId, label, files, bytes } = client;
   const facts = [label === null ? clientId : `${clientId} (${label})`, files, sizeText(bytes, texts.locale)] as const;
-  if (!process.stdin.isTTY || output.isJson)
-    throw new CommandError("usage", texts.clientNeedsForce(...facts), texts.needsForceHint);
-  const { confirm } = await texts.prompts();
-  return await confirm({ message: texts.confirmClientRemoval(...facts), default: false }, { signal });
+  if (!canAsk(session)) throw new CommandError("usage", texts.clientNeedsForce(...facts), texts.needsForceHint);
+  return await confirm(session, texts.confirmClientRemoval(...facts));
 }
 
 function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
-  if (disable === true && enable === true) throw new CommandError("usage", "--disable and --enable exclude each other");
   const edit: ClientEdit = {
     ...(label === undefined ? {} : { label: label === "" ? null : label }),
     ...(quota === undefined ? {} : { quotaBytes: quota }),

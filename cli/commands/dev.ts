@@ -4,6 +4,7 @@ import { apiUrl } from "../api-url.ts";
 import { CommandError } from "../command-error.ts";
 import type { Credentials } from "../local/cluster-api.ts";
 import type { UpCluster } from "../local/start-text.ts";
+import { withOptionRules } from "../option-rules.ts";
 import { wholeNumber } from "../options.ts";
 import { dataFolder } from "../own-folders.ts";
 import type { Profiles } from "../profiles.ts";
@@ -19,26 +20,28 @@ interface DevOptions {
 }
 
 export function addDev(program: Command): void {
-  program
-    .command("dev")
-    .summary("start a cluster of three nodes on this machine")
-    .description(
-      "Starts a cluster on this machine in the foreground, to try things and to develop against. Its client and admin token are kept in the " +
-        "profile `dev`; the profile in use stays in use. Its files are there again at the next start. Ctrl-C stops it in order.",
-    )
-    .option("--nodes <count>", "so many nodes; 3 if left out", wholeNumber(1, 64))
-    .option(
-      "--base-port <port>",
-      "clients are answered from this port on, 4001 if left out; nodes talk 100 above it, S3 is 200 above it",
-      wholeNumber(1, 65_300),
-    )
-    .option(
-      "--cors-origin <origin...>",
-      "pages of this origin may use the cluster, such as http://localhost:5173",
-      origins,
-    )
-    .option("--data <folder>", "where it lives; a folder of your own, for each shape one, if left out")
-    .action(dev);
+  withOptionRules(
+    program
+      .command("dev")
+      .summary("start a cluster of three nodes on this machine")
+      .description(
+        "Starts a cluster on this machine in the foreground, to try things and to develop against. Its client and admin token are kept in the " +
+          "profile `dev`; the profile in use stays in use. Its files are there again at the next start. Ctrl-C stops it in order.",
+      )
+      .option("--nodes <count>", "so many nodes; 3 if left out", wholeNumber(1, 64))
+      .option(
+        "--base-port <port>",
+        "clients are answered from this port on, 4001 if left out; nodes talk 100 above it, S3 is 200 above it",
+        wholeNumber(1, 65_300),
+      )
+      .option(
+        "--cors-origin <origin...>",
+        "pages of this origin may use the cluster, such as http://localhost:5173",
+        origins,
+      )
+      .option("--data <folder>", "where it lives; a folder of your own, for each shape one, if left out"),
+    { "--nodes": "always", "--base-port": "always", "--cors-origin": "always", "--data": "always" },
+  ).action(dev);
 }
 
 async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<void> {

@@ -22,6 +22,7 @@ export function addHistory(program: Command): void {
           "They are kept where a rule says so (deposito rule). deposito revert brings one back.",
       )
       .option("--deleted", "of a folder: only files that were deleted"),
+    { "--deleted": "always" },
   ).action((name: string, options: HistoryOptions) =>
     inSession(options, (session) => history(session, name, options.deleted === true)),
   );

@@ -30,6 +30,7 @@ export function addKey(program: Command): void {
       )
       .option("--folder <folder>", "only files in it, such as photos/", inFolder)
       .option("--expires <time>", "when it ends, such as 12h or 30d", duration(longestDays)),
+    { "--can": "always", "--folder": "always", "--expires": "always" },
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
       const { can, folder = "", expires } = options;

@@ -21,6 +21,7 @@ export function addLs(program: Command): void {
       )
       .option("-r, --recursive", "every file, however deep")
       .option("--names", "only the names, one per line"),
+    { "--recursive": "always", "--names": "always" },
   ).action((prefix: string | undefined, options: LsOptions) =>
     inSession(options, (session) => ls(session, prefix ?? "", options)),
   );

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { failedCondition } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -17,6 +18,7 @@ export function addMv(program: Command): void {
           "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.",
       )
       .option("--new", "only where no file of the new name is there yet"),
+    { "--new": "always" },
   ).action((name: string, to: string, options: MvOptions) =>
     inSession(options, (session) =>
       toOtherNames(session, name, to, {
@@ -30,7 +32,15 @@ export function addMv(program: Command): void {
 
 async function moveOne(session: Session, name: string, to: string, options: MvOptions): Promise<void> {
   const { output, signal } = session;
-  const overwrite = options.new === true ? false : undefined;
-  const { version } = await session.client().move(name, to, { overwrite, signal });
-  output.result({ name, outcome: "moved", to, version }, `${output.texts.outcomes.moved}  ${name} → ${to}`);
+  const { outcomes } = output.texts;
+  const move = (overwrite: boolean | undefined) => session.client().move(name, to, { overwrite, signal });
+  let replaced = false;
+  // The response does not say whether a file was replaced, so the first request forbids it.
+  const { version } = await move(false).catch((error: unknown) => {
+    if (options.new === true || !failedCondition(error)) throw error;
+    replaced = true;
+    return move(undefined);
+  });
+  const lines = [`${outcomes.moved}  ${name} → ${to}`, ...(replaced ? [`${outcomes.replaced}  ${to}`] : [])];
+  output.result({ name, outcome: "moved", to, version, replaced }, lines);
 }

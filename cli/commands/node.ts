@@ -54,6 +54,7 @@ export function addNode(program: Command): void {
         ),
       "end only when it has none left",
     ).option("--cancel", "it keeps what it has, and takes replicas again"),
+    { "--cancel": "always" },
   ).action((id: string, options: NodeOptions) =>
     inSession(options, async (session) => {
       const { signal } = session;
@@ -71,6 +72,7 @@ export function addNode(program: Command): void {
         .description("Takes a node out for good: others get its replicas first, then it is forgotten and ends itself."),
       "end only when it is gone",
     ).option("--accept-data-loss", "it never comes back: give up what only it has (`status --files` lists that)"),
+    { "--accept-data-loss": "always" },
   ).action((id: string, options: NodeOptions) =>
     inSession(options, async (session) => {
       const { acceptDataLoss = false } = options;

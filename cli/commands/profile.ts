@@ -3,7 +3,9 @@ import type { Command } from "commander";
 import { DepositoClient } from "../../client/index.ts";
 import { trustAuthority } from "../authority.ts";
 import { CommandError } from "../command-error.ts";
+import { canAsk, confirm } from "../confirm.ts";
 import { sizeText } from "../format.ts";
+import { withOptionRules } from "../option-rules.ts";
 import { shortPatience } from "../other-nodes.ts";
 import type { Profile } from "../profiles.ts";
 import { recoveryLine } from "../recovery-line.ts";
@@ -25,13 +27,12 @@ export function addProfile(program: Command): void {
     .command("list", { isDefault: true })
     .summary("list them; the one in use is marked")
     .action((options: ProfileOptions) => inSession(options, list));
-  profile
-    .command("show [name]")
-    .summary("show one, without its secrets")
-    .option("--secrets", "with its secrets")
-    .action((name: string | undefined, options: ProfileOptions) =>
-      inSession(options, (session) => show(session, name, options)),
-    );
+  withOptionRules(
+    profile.command("show [name]").summary("show one, without its secrets").option("--secrets", "with its secrets"),
+    { "--secrets": "always" },
+  ).action((name: string | undefined, options: ProfileOptions) =>
+    inSession(options, (session) => show(session, name, options)),
+  );
   profile
     .command("use <name>")
     .summary("use it from now on")
@@ -50,11 +51,13 @@ export function addProfile(program: Command): void {
     .action((name: string | undefined, options: ProfileOptions) =>
       inSession(options, (session) => rotate(session, name)),
     );
-  profile
-    .command("remove <name>")
-    .summary("forget it, its secret included; the files in the cluster stay")
-    .option("-f, --force", "do not ask, even if nothing else opens the client's files")
-    .action((name: string, options: ProfileOptions) => inSession(options, (session) => remove(session, name, options)));
+  withOptionRules(
+    profile
+      .command("remove <name>")
+      .summary("forget it, its secret included; the files in the cluster stay")
+      .option("-f, --force", "do not ask, even if nothing else opens the client's files"),
+    { "--force": "always" },
+  ).action((name: string, options: ProfileOptions) => inSession(options, (session) => remove(session, name, options)));
   profile
     .command("recovery [name]")
     .summary("print the line that brings its client back on any machine: keep it elsewhere")
@@ -66,7 +69,8 @@ export function addProfile(program: Command): void {
         session.output.result({ clientId, line }, line);
       }),
     );
-  for (const command of profile.commands) command.option("--json", "one JSON object per line, for programs");
+  for (const command of profile.commands)
+    withOptionRules(command.option("--json", "one JSON object per line, for programs"), { "--json": "always" });
 }
 
 function find({ output, profiles }: Session, name: string): Profile {
@@ -122,16 +126,15 @@ async function rotate(session: Session, asked: string | undefined): Promise<void
 }
 
 async function remove(session: Session, name: string, { force }: ProfileOptions): Promise<void> {
-  const { output, profiles, signal } = session;
+  const { output, profiles } = session;
   const { texts } = output;
   const loss = force === true ? undefined : await lossWith(session, find(session, name));
   if (loss !== undefined) {
     const hint = texts.onlySecretHint(shellWord(name));
-    if (!process.stdin.isTTY || output.isJson) throw new CommandError("usage", loss, hint);
+    if (!canAsk(session)) throw new CommandError("usage", loss, hint);
     output.note(loss);
     output.note(`${texts.labels.hint} ${hint}`);
-    const { confirm } = await texts.prompts();
-    if (!(await confirm({ message: texts.confirmForgetting(name), default: false }, { signal }))) return;
+    if (!(await confirm(session, texts.confirmForgetting(name)))) return;
   }
   find(session, name);
   profiles.remove(name);

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { PublicFolderJson, Publishing } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
+import type { Scope } from "../option-rules.ts";
 import { inFolder, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
 import { type CommonOptions, inSession } from "../session.ts";
@@ -11,6 +12,8 @@ interface PublishOptions extends CommonOptions {
   readonly index?: string;
   readonly error?: string;
 }
+
+const aFolder: Scope = { description: "publishing a folder", includes: (folders) => folders.length > 0 };
 
 export function addPublish(program: Command): void {
   withCommonOptions(
@@ -23,9 +26,10 @@ export function addPublish(program: Command): void {
           "Without a folder: lists those that are public.",
       )
       .option("--as <name>", "its public name; left out: that of the folder")
-      .option("--list", "everyone may list the names, too")
+      .option("--list", "everyone may list the names, too; without a folder: list the public folders")
       .option("--index <file>", "what is shown of a folder, such as index.html")
       .option("--error <file>", "what is shown in place of a missing file, such as 404.html"),
+    { "--as": { only: aFolder }, "--index": { only: aFolder }, "--error": { only: aFolder }, "--list": "always" },
   ).action((folder: string | undefined, options: PublishOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;

@@ -29,6 +29,7 @@ export function addReplicas(program: Command): void {
         ),
       "end only when every replica is there",
     ).option("--dry-run", "only say what would be copied and freed, and where"),
+    { "--dry-run": "always" },
   ).action((name: string, count: number, options: ReplicasOptions) =>
     inSession(options, (session) => {
       const isFolder = name.endsWith("/");

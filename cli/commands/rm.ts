@@ -1,12 +1,13 @@
 import type { Command } from "commander";
-import type { DepositoClient, FileRecordJson } from "../../client/index.ts";
+import type { DepositoClient, FileRecordJson, FileVersion } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
-import { failedCondition, insteadOf, isMissing, unlessMissing } from "../found-name.ts";
+import { canAsk, confirm } from "../confirm.ts";
+import { failedCondition, insteadOf, isForbidden, isMissing, unlessMissing } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
-import { listUnder, surveyUnder } from "../list-under.ts";
+import { hasAny, listUnder, noneUnder } from "../list-under.ts";
 import { lockText } from "../lock-text.ts";
 import { entityTag, withCommonOptions } from "../options.ts";
-import { togetherAtOnce } from "../pace.ts";
+import { Pace, togetherAtOnce } from "../pace.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { shellWord, spelledOut } from "../shell-word.ts";
 
@@ -30,6 +31,7 @@ export function addRm(program: Command): void {
       .option("-f, --force", "do not ask, and do not mind what is not there")
       .option("--forever", "with all former versions, so that nothing can be had back; also of files that are removed")
       .option("--if-match <etag>", "only while the file has this entity tag", entityTag),
+    { "--recursive": "always", "--force": "always", "--forever": "always", "--if-match": "always" },
   ).action((names: string[], options: RmOptions) => inSession(options, (session) => rm(session, names, options)));
 }
 
@@ -49,13 +51,14 @@ async function removeNamed(session: Session, name: string, options: RmOptions): 
   const { signal } = session;
   try {
     const hasFolder = async () =>
-      (await session.client().page({ prefix: `${name}/`, limit: 1, signal })).records.length > 0;
-    if (options.recursive === true && (await hasFolder())) {
-      const file = await unlessMissing(session.client().stat(name, { signal }));
-      return await removeFolder(session, `${name}/`, options, file);
-    }
+      (await session.client().page({ prefix: `${name}/`, limit: 1, signal })).records.length > 0 ||
+      (await hasAny(versionsToDelete(session, `${name}/`, options)));
+    if (options.recursive === true && (await hasFolder()))
+      return await removeFolder(session, `${name}/`, options, name);
     const record = await unlessMissing(session.client().stat(name, { signal }));
-    await removeOne(session, record ?? { name }, options);
+    // A file that does not exist matches no entity tag, so its versions stay.
+    const isUnmatched = record === undefined && options.ifMatch !== undefined;
+    await removeOne(session, record ?? { name }, isUnmatched ? { ...options, forever: false } : options);
   } catch (error) {
     if (!isMissing(error)) throw error;
     const other = await insteadOf(session, name);
@@ -70,30 +73,88 @@ async function removeNamed(session: Session, name: string, options: RmOptions): 
   }
 }
 
-/** Removes what is in a folder, and `file`, which has the folder's name. */
-async function removeFolder(
-  session: Session,
-  prefix: string,
-  options: RmOptions,
-  file?: FileRecordJson,
-): Promise<void> {
-  const { texts } = session.output;
+/** Removes what is in a folder, and the file `name`, which is the folder's name without its `/`. */
+async function removeFolder(session: Session, prefix: string, options: RmOptions, name?: string): Promise<void> {
+  const { output, signal } = session;
+  const { texts } = output;
   if (options.recursive !== true)
     throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellWord(prefix)));
+  const file = name === undefined ? undefined : await unlessMissing(session.client().stat(name, { signal }));
+  const versions = () => versionsToDelete(session, prefix, options, name);
   // A file that came or changed after the question was asked is not what was confirmed.
-  let confirmedUpTo: number | undefined;
+  let confirmedUpTo = Number.POSITIVE_INFINITY;
   if (options.force !== true) {
-    const { files, newest } = await surveyUnder(session, prefix);
-    if (!(await isConfirmed(session, prefix, files, file?.name))) return;
-    confirmedUpTo = newest;
+    const [files, former] = [await tally(listUnder(session, prefix)), await tally(versions())];
+    if (files.count + former.count === 0) throw noneUnder(session, prefix);
+    if (!(await isConfirmed(session, prefix, { files: files.count, versions: former.count }, file?.name))) return;
+    confirmedUpTo = Math.max(files.newest, former.newest);
   }
+  await removeHistories(session, versions(), confirmedUpTo);
   const client = session.together();
   if (file !== undefined) await removeListed(session, file, options, client);
   await inParallel(listUnder(session, prefix), togetherAtOnce, async (record) => {
-    if (confirmedUpTo === undefined || record.version <= confirmedUpTo)
-      return await removeListed(session, record, options, client);
+    if (record.version <= confirmedUpTo) return await removeListed(session, record, options, client);
     session.fail(changedMeanwhile(record), record.name);
   });
+}
+
+/** The noncurrent versions that `--forever` deletes, by name and newest first. A deleted file matches no `--if-match`. */
+async function* versionsToDelete(
+  session: Session,
+  prefix: string,
+  { forever, ifMatch }: RmOptions,
+  name?: string,
+): AsyncGenerator<FileVersion> {
+  if (forever !== true || ifMatch !== undefined) return;
+  const { signal } = session;
+  const { versions } = session.client();
+  if (name !== undefined)
+    for await (const version of versions.history(name, { signal })) if (version.ended !== null) yield version;
+  yield* versions.list({ prefix, signal });
+}
+
+async function tally(
+  items: AsyncIterable<{ readonly version: number }>,
+): Promise<{ readonly count: number; readonly newest: number }> {
+  let [count, newest] = [0, 0];
+  for await (const { version } of items) [count, newest] = [count + 1, Math.max(newest, version)];
+  return { count, newest };
+}
+
+/** Deletes the versions of names that have no file, because it was deleted or moved earlier. The others go with their file. */
+async function removeHistories(
+  session: Session,
+  versions: AsyncIterable<FileVersion>,
+  confirmedUpTo: number,
+): Promise<void> {
+  const { output, signal } = session;
+  async function* newestOfEach(): AsyncGenerator<FileVersion> {
+    let last: string | undefined;
+    for await (const version of versions) {
+      if (version.name !== last) yield version;
+      last = version.name;
+    }
+  }
+  await inParallel(newestOfEach(), new Pace(), ({ name, version }) =>
+    session.attempt(name, async () => {
+      if ((await unlessMissing(session.client().stat(name, { signal }))) !== undefined) return;
+      if (version > confirmedUpTo) throw changedMeanwhile({ name });
+      if (await unlessMissing(removeVersions(session, name)))
+        output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}`);
+    }),
+  );
+}
+
+/** False: some are locked. That is reported here, because a 403 that is thrown stops the command. */
+async function removeVersions(session: Session, name: string): Promise<boolean> {
+  try {
+    await session.client().versions.remove(name, { signal: session.signal });
+    return true;
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    session.fail(error, name);
+    return false;
+  }
 }
 
 /** Removes a file as it was listed, and reports where it stays. */
@@ -142,9 +203,8 @@ async function removeOne(
   else {
     const wasThere = await isDone(removal);
     // A file without former versions is gone as well.
-    const versions = session.client().versions.remove(name, { signal });
-    if (wasThere) await isDone(versions);
-    else await versions;
+    const versions = removeVersions(session, name);
+    if ((await (wasThere ? unlessMissing(versions) : versions)) === false) return;
   }
   const lock = lockText(more, output.texts);
   const stays = lock === undefined ? "" : `  (${output.texts.staysLocked(lock)})`;
@@ -152,17 +212,18 @@ async function removeOne(
 }
 
 async function isConfirmed(
-  { output, signal }: Session,
+  session: Session,
   prefix: string,
-  count: number,
+  { files, versions }: { readonly files: number; readonly versions: number },
   file: string | undefined,
 ): Promise<boolean> {
+  const { output } = session;
   const { texts } = output;
   const which = file === undefined ? undefined : texts.fileOrFolder(shellWord(file), shellWord(prefix));
-  if (!process.stdin.isTTY || output.isJson)
-    throw new CommandError("usage", texts.needsForce(prefix, count, file), which ?? texts.needsForceHint);
-  const { confirm } = await texts.prompts();
-  const isMeant = await confirm({ message: texts.confirmRemoval(prefix, count, file), default: false }, { signal });
+  const forever = versions === 0 ? [] : [texts.versionsForever(versions)];
+  if (!canAsk(session))
+    throw new CommandError("usage", [texts.needsForce(prefix, files, file), ...forever], which ?? texts.needsForceHint);
+  const isMeant = await confirm(session, [...forever, texts.confirmRemoval(prefix, files, file)].join("\n"));
   if (!isMeant && which !== undefined) output.note(which);
   return isMeant;
 }

@@ -1,25 +1,37 @@
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
+import { canAsk, confirm } from "../confirm.ts";
 import { duration } from "../duration.ts";
-import { sizeText } from "../format.ts";
+import { ageText, sizeText } from "../format.ts";
 import { inFolder, wholeNumber, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
-interface SetOptions extends CommonOptions {
+interface ChangeOptions extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+interface SetOptions extends ChangeOptions {
   readonly replicas?: number;
   /** Age and action in turn. */
   readonly after?: readonly string[];
-  readonly versions?: number;
-  readonly uploads?: number;
-  readonly dryRun?: boolean;
+  readonly versions?: string;
+  readonly uploads?: string;
 }
 
 const longestDays = 36_500;
 const daySeconds = 86_400;
 const inDays = (text: string): number => duration(longestDays)(text) / daySeconds;
-const daysOrNone = (text: string): number => (text === "0" ? 0 : inDays(text));
+const daysOrNone = (text: string | undefined) => (text === undefined ? undefined : text === "0" ? 0 : inDays(text));
+/** Keeps the text, because its unit may need a warning. */
+const checkedTime = (text: string): string => {
+  daysOrNone(text);
+  return text;
+};
+const dryRun = ["--dry-run", "only say what would come of it now"] as const;
+const force = ["-f, --force", "do not ask on a terminal before data is deleted"] as const;
 const kinds = {
   replicas: "replicas",
   later: "later",
@@ -44,7 +56,7 @@ export function addRule(program: Command): void {
       .description(
         "Changes the rules of a folder, for what is in it, too; rules that are not named stay.\n" +
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
-          "A count that was asked for by hand stays as it is.",
+          "A count that was asked for by hand stays as it is. Times are in s, m (minutes), h or d.",
       )
       .option("-r, --replicas <count>", "how many replicas files have for which no count was asked", wholeNumber(1))
       .addOption(
@@ -53,14 +65,23 @@ export function addRule(program: Command): void {
       .option(
         "--versions <time>",
         "for how long replaced and deleted files can be had back, such as 7d; 0: not at all",
-        daysOrNone,
+        checkedTime,
       )
       .option(
         "--uploads <time>",
         "after how long uploads in parts by S3 that are unfinished are given up; 0: not at all",
-        daysOrNone,
+        checkedTime,
       )
-      .option("--dry-run", "only say what would come of it now"),
+      .option(...dryRun)
+      .option(...force),
+    {
+      "--replicas": "always",
+      "--after": "always",
+      "--versions": "always",
+      "--uploads": "always",
+      "--dry-run": "always",
+      "--force": "always",
+    },
   ).action((folder: string, options: SetOptions) => inSession(options, (session) => set(session, folder, options)));
   withCommonOptions(
     rule.command("ls").summary("list the rules").description("Lists the folders that have rules."),
@@ -78,24 +99,32 @@ export function addRule(program: Command): void {
       .argument("<folder>", "such as backups/; / is all files")
       .argument("[kind...]", `only these: ${Object.keys(kinds).join(", ")}`)
       .summary("remove the rules of a folder")
-      .description("Removes the rules of a folder: those of the folders that it lies in hold again."),
-  ).action((folder: string, names: readonly string[], options: CommonOptions) =>
-    inSession(options, (session) => remove(session, folder, names)),
+      .description("Removes the rules of a folder: those of the folders that it lies in hold again.")
+      .option(...dryRun)
+      .option(...force),
+    { "--dry-run": "always", "--force": "always" },
+  ).action((folder: string, names: readonly string[], options: ChangeOptions) =>
+    inSession(options, (session) => remove(session, folder, names, options)),
   );
 }
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
-  const { output, signal } = session;
-  const { replicas, after = [], versions: keepVersionsDays, uploads: endUploadsAfterDays, dryRun } = options;
-  const edit = { folder, replicas, ...laterOf(after), keepVersionsDays, endUploadsAfterDays };
-  if (dryRun !== true) return await change(session, edit);
-  const plan = await session.client().rules.plan(edit, { signal });
-  output.result({ folder, ...plan }, linesOf(plan, output));
+  const { replicas, after = [], versions, uploads } = options;
+  const times = { keepVersionsDays: daysOrNone(versions), endUploadsAfterDays: daysOrNone(uploads) };
+  // Other programs read 6m as six months, and a rule with it deletes everything within minutes.
+  const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
+  const warnings = minutes.map((count) => session.output.texts.meansMinutes(Number(count)));
+  await change(session, { folder, replicas, ...laterOf(after), ...times }, options, warnings);
 }
 
-async function remove(session: Session, folder: string, names: readonly string[]): Promise<void> {
+async function remove(
+  session: Session,
+  folder: string,
+  names: readonly string[],
+  options: ChangeOptions,
+): Promise<void> {
   const removed = names.length === 0 ? Object.keys(kinds) : names;
-  const unknown = removed.find((name) => !(name in kinds));
+  const unknown = removed.find((name) => !Object.hasOwn(kinds, name));
   if (unknown !== undefined)
     throw new CommandError(
       "usage",
@@ -104,41 +133,68 @@ async function remove(session: Session, folder: string, names: readonly string[]
     );
   // S3's lifecycle configuration has rules for other beginnings of names, too.
   const all = await session.client().rules.list({ signal: session.signal });
-  await change(session, {
+  const edit = {
     folder: all.some((each) => each.folder === folder) ? folder : inFolder(folder),
     ...Object.fromEntries(removed.map((name) => [kinds[name as keyof typeof kinds], null])),
-  });
+  };
+  await change(session, edit, options);
 }
 
-async function change(session: Session, edit: RulesEdit): Promise<void> {
+/** On a terminal, a change that deletes data or has `warnings` needs a confirmation. */
+async function change(
+  session: Session,
+  edit: RulesEdit,
+  options: ChangeOptions,
+  warnings: readonly string[] = [],
+): Promise<void> {
   const { output, signal } = session;
-  const rules = await session.client().rules.set(edit, { signal });
-  output.result(rules, await tableOf([rules], output));
+  const { rules } = session.client();
+  for (const warning of warnings) output.note(warning);
+  if (options.dryRun === true || (options.force !== true && canAsk(session))) {
+    const plan = await rules.plan(edit, { signal });
+    const lines = linesOf(plan, edit, output);
+    if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
+    const isRisky = warnings.length > 0 || lossesOf(plan, edit, output).length > 0;
+    if (isRisky && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
+  }
+  const changed = await rules.set(edit, { signal });
+  output.result(changed, await tableOf([changed], output));
 }
 
 /** @throws {CommandError} `usage` */
 function laterOf(after: readonly string[]): Partial<RulesEdit> {
-  const edit: { -readonly [Name in keyof RulesEdit]?: RulesEdit[Name] } = {};
+  const edit: Partial<RulesEdit> = {};
   for (let at = 0; at < after.length; at += 2) {
     const [age = "", action = ""] = after.slice(at);
-    const afterDays = /^\d{1,6}[smhd]$/.test(age) ? inDays(age) : undefined;
-    const [, replicas] = /^replicas=(\d+)$/.exec(action) ?? [];
-    if (afterDays !== undefined && replicas !== undefined)
-      edit.later = { afterDays, replicas: wholeNumber(1)(replicas) };
-    else if (afterDays !== undefined && action === "delete") edit.deleteAfterDays = afterDays;
-    else
-      throw new CommandError(
+    const refuse = (reason: string) =>
+      new CommandError(
         "usage",
-        `--after ${age} ${action}: a time such as 30d is expected, and then replicas=<count> or delete`,
+        `--after ${age} ${action}: ${reason}`,
         "deposito rule set backups/ --after 30d replicas=2 --after 365d delete",
       );
+    const rule = ruleAfter(age, action);
+    if (rule === undefined) throw refuse("a time such as 30d is expected, and then replicas=<count> or delete");
+    if (Object.keys(rule).some((kind) => kind in edit)) throw refuse("a folder has only one rule of this kind");
+    Object.assign(edit, rule);
   }
   return edit;
 }
 
+/** Undefined where the age or the action is not valid. */
+function ruleAfter(age: string, action: string): Partial<RulesEdit> | undefined {
+  try {
+    if (action === "delete") return { deleteAfterDays: inDays(age) };
+    const [, replicas = ""] = /^replicas=(.*)$/.exec(action) ?? [];
+    return { later: { afterDays: inDays(age), replicas: wholeNumber(1)(replicas) } };
+  } catch (error) {
+    if (error instanceof InvalidArgumentError) return undefined;
+    throw error;
+  }
+}
+
 function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
-  const { columns, days: ageText, laterCount } = output.texts;
-  const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days));
+  const { columns, laterCount } = output.texts;
+  const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
   return output.table(
     [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads],
     folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays }) => [
@@ -152,10 +208,25 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
   );
 }
 
-function linesOf({ files, deleted, recounted, kept }: RulesPlanJson, { texts }: Output): readonly string[] {
+/** A line for each kind of data that the change would delete. */
+function lossesOf({ deleted, versions, uploads = 0 }: RulesPlanJson, edit: RulesEdit, { texts }: Output): string[] {
   const size = (bytes: number) => sizeText(bytes, texts.locale);
-  const lines: string[] = [];
-  if (deleted.files > 0) lines.push(texts.wouldDelete(deleted.files, size(deleted.bytes)));
+  const lines = deleted.files > 0 ? [texts.wouldDelete(deleted.files, size(deleted.bytes))] : [];
+  if (versions === undefined) {
+    const isAffected = edit.keepVersionsDays !== undefined || edit.endUploadsAfterDays !== undefined;
+    return isAffected ? [...lines, texts.versionsNotCounted] : lines;
+  }
+  if (versions.deleted > 0) lines.push(texts.wouldDeleteVersions(versions.deleted, size(versions.bytes)));
+  if (versions.shortened > 0) lines.push(texts.wouldShortenVersions(versions.shortened));
+  if (uploads > 0) lines.push(texts.wouldAbortUploads(uploads));
+  return lines;
+}
+
+function linesOf(plan: RulesPlanJson, edit: RulesEdit, output: Output): readonly string[] {
+  const { files, recounted, kept } = plan;
+  const { texts } = output;
+  const size = (bytes: number) => sizeText(bytes, texts.locale);
+  const lines = lossesOf(plan, edit, output);
   if (recounted.files > 0)
     lines.push(texts.wouldRecount(recounted.files, size(recounted.bytesToCopy), size(recounted.bytesToFree)));
   if (kept > 0) lines.push(texts.wouldKeepCount(kept));

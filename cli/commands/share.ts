@@ -22,6 +22,7 @@ export function addShare(program: Command): void {
         "Prints a link with which anyone can retrieve the file until it expires. It needs a node that speaks S3.",
       )
       .option("--expires <time>", "such as 30m, 12h or 7d, which is the longest", duration(longestDays), 86_400),
+    { "--expires": "always" },
   ).action((name: string, options: ShareOptions) =>
     inSession(options, async (session) => {
       const { expires: seconds } = options;

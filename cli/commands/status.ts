@@ -2,17 +2,20 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
 import { describeCluster } from "../cluster-text.ts";
+import type { Ending } from "../exit-codes.ts";
 import { failureOf } from "../failure.ts";
 import { identify } from "../identity.ts";
 import { wholeNumber, withCommonOptions } from "../options.ts";
 import { endUnsafe, type Remedy } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { printed } from "../shown-text.ts";
+import type { Texts } from "../texts/texts.ts";
 import { unsafeFileText } from "../unsafe-files.ts";
 
 interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
   readonly files?: boolean;
+  readonly check?: boolean;
   readonly interval: number;
 }
 
@@ -25,21 +28,54 @@ export function addStatus(program: Command): void {
         "Shows whether the cluster has a leader and a majority, what each node is and has, and which files lack replicas. Ends with 6 where there is no leader.",
       )
       .option("--files", "list the files that are not safe: your own by name, for operators those of all clients")
+      .option(
+        "--check",
+        "exit with 8 if a file is lost, and with 6 if one lacks replicas or anything else needs attention",
+      )
       .option("-w, --watch", "go on, and show each change as it comes")
       .option("--interval <seconds>", "with --watch: at least so often", wholeNumber(1, 3600), 2),
+    {
+      "--files": "always",
+      "--check": "always",
+      "--watch": { conflicts: ["--files", "--check"] },
+      "--interval": { needs: ["--watch"] },
+    },
   ).action((options: StatusOptions) =>
     inSession(options, async (session) => {
-      if (options.files === true) await listUnsafe(session, options);
-      else if (options.watch === true) await watch(session, options.interval);
-      else await show(session);
+      if (options.watch === true) return await watch(session, options.interval);
+      if (options.files !== true) return await show(session, options);
+      await listUnsafe(session, options);
+      if (options.check === true) session.endAs(verdictOf(await session.watcher().cluster({ signal: session.signal })));
     }),
   );
 }
 
-async function show(session: Session): Promise<void> {
+async function show(session: Session, { check }: StatusOptions): Promise<void> {
   const status = await session.watcher().cluster({ signal: session.signal });
   session.output.result(status, await describeCluster(status, session.output));
+  for (const hint of hintsFor(status, session.output.texts))
+    session.output.note(`${session.output.texts.labels.hint} ${hint}`);
   if (status.leader === null) session.endAs("unavailable"); // for alarms, which look at the exit code
+  if (check === true) session.endAs(verdictOf(status));
+}
+
+function hasUnsafeFiles({ files }: ClusterStatusJson): boolean {
+  return files.short + files.atRisk + files.unreadable > 0;
+}
+
+function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts): readonly string[] {
+  const { lost, unreadable } = status.files;
+  return [
+    ...(lost > 0 ? [remedies.deposit] : []),
+    ...(unreadable > lost ? [remedies["return-node"]] : []),
+    ...(hasUnsafeFiles(status) ? [listUnsafeHint] : []),
+  ];
+}
+
+/** While files are still being counted, they are not known to be safe. */
+function verdictOf(status: ClusterStatusJson): Ending {
+  if (status.files.lost > 0) return "unsafe";
+  return hasUnsafeFiles(status) || !status.files.isExact || status.trouble !== null ? "unavailable" : "done";
 }
 
 /** Lists the client's own files with names, or for operators those of all clients without. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoError } from "../../node/base/errors.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { startPerson } from "./support/person.ts";
 
@@ -52,4 +53,26 @@ test("Command line: mv of a folder to the one above it loses no file of a folder
     ["a/b-2/f", "bytes of a/b/b/f"],
     ["a/f", "bytes of a/b/f"],
   ]);
+});
+
+test("Command line: mv says when it replaced a file", async () => {
+  const { client, run } = await startPerson();
+  for (const name of ["a", "b", "c"]) await client.put(name, name);
+  assert.equal((await run(["mv", "a", "b"])).stdout, "moved  a → b\nreplaced  b\n");
+  const replaced = async (from: string, to: string) =>
+    JSON.parse((await run(["mv", from, to, "--json"])).stdout).replaced;
+  assert.deepEqual([await replaced("b", "c"), await replaced("c", "d")], [true, false]);
+});
+
+test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
+  const { api, client, run } = await startPerson();
+  for (let at = 0; at < 20; at++) await client.put(`old/${at}`, "bytes");
+  const tried = new Set<string>();
+  api.depot.edit = async ({ name }) => {
+    tried.add(name);
+    throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
+  };
+  const { code, stderr } = await run(["mv", "old/", "new/", "--patience", "0"]);
+  assert.deepEqual([code, stderr.match(/^error: .*being upgraded/gm)?.length], [6, 1]);
+  assert.ok(tried.size < 20, "only the files that were in flight are tried");
 });

@@ -1,5 +1,5 @@
 import { DepositoClient } from "../../../client/index.ts";
-import { type RunningApi, startApi } from "../../api/support/running-api.ts";
+import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
 import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 
 /** A person at the command line, with nodes in this process. */
@@ -10,8 +10,8 @@ export interface Person {
   run(args: readonly string[], where?: RunIn): Promise<Ran>;
 }
 
-export async function startPerson(): Promise<Person> {
-  const api = await startApi();
+export async function startPerson(settings: ApiSettings = {}): Promise<Person> {
+  const api = await startApi(settings);
   const endpoint = `http://127.0.0.1:${api.port}`;
   const environment = environmentOf([endpoint], api.client);
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
