@@ -7,6 +7,7 @@ import { CommandError } from "./command-error.ts";
 import { clearPart, isPart } from "./local-parts.ts";
 import { type OwnFacts, ownFacts } from "./own-facts.ts";
 import { isWithin, OwnPlaces } from "./own-places.ts";
+import { lookAt } from "./quick-calls.ts";
 
 /** A regular file below a folder. */
 export interface TreeFile {
@@ -18,13 +19,22 @@ export interface TreeFile {
   readonly sizeBytes: number;
   readonly modifiedMs: OwnFacts["modifiedMs"];
   readonly mode: OwnFacts["mode"];
+  /** When anything about the file last changed (ctime). */
+  readonly changedMs: number;
 }
+
+/** Whether a path below a folder is left out; that of a folder ends with `/`. */
+export type IsExcluded = (place: string) => boolean;
 
 export interface TreeOptions {
   /** Links are followed wherever they lead; else only within the folder. */
   readonly copyLinks: boolean;
   /** Links are passed over. */
   readonly skipLinks?: boolean | undefined;
+  /** What it matches is neither inspected nor entered. */
+  readonly isExcluded?: IsExcluded | undefined;
+  /** What interrupted downloads have left is not cleaned up. */
+  readonly dryRun?: boolean | undefined;
   readonly signal: AbortSignal | undefined;
   /** Called with the reason for each entry that is left out. */
   readonly onLeftOut: (error: unknown) => void;
@@ -68,8 +78,9 @@ async function* filesIn(level: Level, root: Level, options: TreeOptions): AsyncG
   for (const [at, entry] of entries.sort((one, other) => Buffer.compare(one.name, other.name)).entries()) {
     if (at % signalsEvery === 0) await setImmediate();
     signal?.throwIfAborted();
+    if (options.isExcluded !== undefined && (await isSkipped(entry, level, options.isExcluded))) continue;
     if (isPart(entry.name.toString())) {
-      await clearPart(level.path, entry.name.toString());
+      if (options.dryRun !== true) await clearPart(level.path, entry.name.toString());
       continue;
     }
     if (options.skipLinks === true && entry.isSymbolicLink()) continue;
@@ -79,6 +90,14 @@ async function* filesIn(level: Level, root: Level, options: TreeOptions): AsyncG
     else if (own?.has(found.real) === true) onOwn?.(found.path);
     else yield found;
   }
+}
+
+/** For a pattern of folders, a link counts as one unless it leads to a file. */
+async function isSkipped(entry: Dirent<Buffer>, level: Level, isExcluded: IsExcluded): Promise<boolean> {
+  const name = entry.name.toString();
+  const place = level.place + name;
+  if (!entry.isSymbolicLink()) return isExcluded(entry.isDirectory() ? `${place}/` : place);
+  return isExcluded(place) || (isExcluded(`${place}/`) && (await lookAt(join(level.path, name)))?.isFile() !== true);
 }
 
 /** Reports an entry that cannot be taken, and continues with the others. */
@@ -119,7 +138,7 @@ async function look(
   if (!copyLinks && !isWithin(root.real, real))
     throw new CommandError("failed", `${path} leads out of ${root.path}`, "--copy-links takes what such links lead to");
   const place = above.place + name;
-  if (facts.isFile()) return { path, place, real, sizeBytes: facts.size, ...ownFacts(facts) };
+  if (facts.isFile()) return { path, place, real, sizeBytes: facts.size, changedMs: facts.ctimeMs, ...ownFacts(facts) };
   if (!facts.isDirectory()) return undefined;
   for (let level: Level | undefined = above; level !== undefined; level = level.above)
     if (level.real === real) throw new CommandError("failed", `${path} leads back to ${level.path}, which it lies in`);

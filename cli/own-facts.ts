@@ -5,7 +5,7 @@ import type { FileRecordJson } from "../client/index.ts";
 export interface OwnFacts {
   /** Milliseconds since 1970. */
   readonly modifiedMs: number | undefined;
-  /** The permissions in four octal digits; undefined where the system has none. */
+  /** The permissions in four octal digits, 0777 at most; undefined where the system has none. */
   readonly mode: string | undefined;
 }
 
@@ -14,8 +14,12 @@ type Source = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
 export function ownFacts(facts: Stats | BigIntStats): OwnFacts {
   return {
     modifiedMs: Math.round("mtimeNs" in facts ? inMilliseconds(facts.mtimeNs) : facts.mtimeMs),
-    mode: process.platform === "win32" ? undefined : (Number(facts.mode) & 0o777).toString(8).padStart(4, "0"),
+    mode: permissionsOf(Number(facts.mode)),
   };
+}
+
+function permissionsOf(mode: number): string | undefined {
+  return process.platform === "win32" ? undefined : (mode & 0o777).toString(8).padStart(4, "0");
 }
 
 /** To the same fraction as `mtimeMs` has it, so that both are rounded alike. */
@@ -32,11 +36,12 @@ export function saidOfSource({ modifiedMs, mode }: OwnFacts): Source {
 export function factsOfSource({ sourceModifiedAt, sourceMode }: Source): OwnFacts {
   return {
     modifiedMs: sourceModifiedAt === undefined ? undefined : Date.parse(sourceModifiedAt),
-    mode: process.platform === "win32" ? undefined : sourceMode,
+    // Whoever deposited the file chose these bits: setuid, setgid and sticky would be those of the user who restores it.
+    mode: sourceMode === undefined ? undefined : permissionsOf(Number.parseInt(sourceMode, 8)),
   };
 }
 
 /** As it is kept in the cluster. */
-export function timeOf(modifiedMs: number | undefined): string | undefined {
+function timeOf(modifiedMs: number | undefined): string | undefined {
   return modifiedMs === undefined ? undefined : new Date(modifiedMs).toISOString();
 }

@@ -1,14 +1,14 @@
 import { createWriteStream, fstatSync, type Stats } from "node:fs";
-import { stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { ByteRange, FileRecordJson, Progress } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
 import { continueFile, wholeFile } from "./continued-file.ts";
+import { type DownloadTarget, requireWritable } from "./download-target.ts";
 import { digestOf } from "./local-files.ts";
 import { localPath } from "./local-name.ts";
-import { LocalPlaces, makeFolders } from "./local-places.ts";
+import { LocalPlaces, makeFolders, setOwnFacts } from "./local-places.ts";
 import { factsOfSource, type OwnFacts } from "./own-facts.ts";
 import type { Transfer } from "./progress.ts";
 import { lookAt } from "./quick-calls.ts";
@@ -21,7 +21,9 @@ type Source = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
 export interface Destination {
   readonly name: string;
   readonly path: string | undefined;
-  /** What the file is to have here besides its bytes; left out: its own time, and the usual permissions. */
+  /** What `path` must not lead out of; left out: the current folder. */
+  readonly target?: DownloadTarget | undefined;
+  /** What the file is to have here besides its bytes, even if those are here already. Left out: new bytes get the file's own time. */
   readonly likeOf?: ((file: Source) => OwnFacts) | undefined;
   /** A file that is here with other bytes stays. */
   readonly sparesOther?: boolean | undefined;
@@ -40,14 +42,18 @@ export async function destinationFor(
   asked: string,
   output: string | undefined,
   isOneOfMany: boolean,
+  copyLinks = false,
 ): Promise<Destination> {
   if (output === "-") return { name, path: undefined };
+  const isFolder = async (path: string) => path.endsWith("/") || (await lookAt(path))?.isDirectory() === true;
+  if (output !== undefined && !isOneOfMany && !(await isFolder(output))) return { name, path: output, target: "named" };
   // What lies under `photos/` comes as the folder `photos`, and `photos/cat.jpg` as `cat.jpg`.
-  const folder = asked.replace(/\/+$/, "");
-  const local = () => localPath(name, name.slice(folder.lastIndexOf("/") + 1));
-  if (output === undefined) return { name, path: local() };
-  const isFolder = isOneOfMany || output.endsWith("/") || (await stat(output).catch(() => undefined))?.isDirectory();
-  return { name, path: isFolder ? join(output, local()) : output };
+  const typed = asked.replace(/\/+$/, "");
+  const start = typed.lastIndexOf("/") + 1;
+  const local = localPath(name, name.slice(start));
+  const folder = join(output ?? ".", asked.endsWith("/") ? typed.slice(start) : "");
+  const path = output === undefined ? local : join(output, local);
+  return { name, path, target: { folder, links: copyLinks ? "all" : "inside" } };
 }
 
 export interface Retrieved {
@@ -64,13 +70,15 @@ export interface Retrieved {
 /** Retrieves one file. Under its path there are either the old bytes or all of the new ones. `places` is for all that one command retrieves. */
 export async function retrieveFile(
   session: Session,
-  { name, path, likeOf = timeAlone, sparesOther = false, version, listed }: Destination,
+  destination: Destination,
   range: ByteRange | undefined,
   transfer: Transfer,
   places = new LocalPlaces(),
 ): Promise<Retrieved> {
+  const { name, path, target = currentFolder, likeOf = timeAlone, sparesOther = false, version, listed } = destination;
   const { signal } = session;
   const client = session.client();
+  if (path !== undefined) requireWritable(target, path);
   if (path !== undefined && name.endsWith("/")) return await makeFolder(path, await client.stat(name, { signal }));
   const facts = path === undefined ? undefined : await whatIsThere(path);
   const here =
@@ -91,10 +99,7 @@ export async function retrieveFile(
     if (continued !== undefined) return { size: continued.size, sha256: continued.sha256, isNew: true };
   }
   // The list was read by this command: what it says held at a moment of it.
-  if (path !== undefined && here !== undefined && listed?.sha256 === here.sha256) {
-    places.keep(path);
-    return { ...here, isNew: false };
-  }
+  if (here !== undefined && listed?.sha256 === here.sha256) return await keepHere(destination, here, listed, places);
   const small = path === undefined || !isWhole ? undefined : await getSmall(session, { name, listed }, here?.sha256);
   if (path !== undefined && small !== undefined) {
     transfer.moved(small.size, small.size);
@@ -107,11 +112,12 @@ export async function retrieveFile(
     version,
     signal,
     onProgress,
-    ifNoneMatch: `"${here?.sha256 ?? ""}"`,
+    // A 304 lacks the time and the permissions.
+    ifNoneMatch: `"${destination.likeOf === undefined ? (here?.sha256 ?? "") : ""}"`,
   });
-  if (retrieval === undefined) {
-    if (path !== undefined) places.keep(path);
-    return { size: here?.size ?? 0, sha256: here?.sha256 ?? "", isNew: false };
+  if (retrieval === undefined || retrieval.sha256 === here?.sha256) {
+    await retrieval?.stream.cancel();
+    return await keepHere(destination, here ?? { size: 0, sha256: "" }, retrieval ?? {}, places);
   }
   if (isSparing) {
     await retrieval.stream.cancel();
@@ -123,6 +129,20 @@ export async function retrieveFile(
   else
     await places.put(path, bytes, isPart ? undefined : { ...wholeFile(session, retrieval), like: likeOf(retrieval) });
   return { size: retrieval.range.end - retrieval.range.start, sha256: retrieval.sha256, isNew: true };
+}
+
+const currentFolder: DownloadTarget = { folder: ".", links: "inside" };
+
+/** Completes a download whose bytes are here already. */
+async function keepHere(
+  { path, likeOf }: Destination,
+  here: Pick<Retrieved, "size" | "sha256">,
+  source: Source,
+  places: LocalPlaces,
+): Promise<Retrieved> {
+  if (path !== undefined) places.keep(path);
+  if (path !== undefined && likeOf !== undefined) await setOwnFacts(path, likeOf(source));
+  return { ...here, isNew: false };
 }
 
 /** A file that comes with others. Undefined where it is to be asked for by itself, as one that is `here` since it was listed. */

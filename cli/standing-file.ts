@@ -1,8 +1,9 @@
 import { createReadStream } from "node:fs";
 import { type FileTerms, hasTerms, termsOf } from "../client/file-terms.ts";
-import { type DepositAnswerJson, DepositoProblem, type FileRecordJson } from "../client/index.ts";
+import type { DepositAnswerJson, FileRecordJson } from "../client/index.ts";
+import { isUnknownRoute } from "../client/many/results.ts";
 import type * as MediaTypes from "../node/base/media-type.ts";
-import { failedCondition, isForbidden, isMissing, unlessMissing } from "./found-name.ts";
+import { failedCondition, unlessMissing } from "./found-name.ts";
 import { compareBytes, type KnownFile } from "./known-files.ts";
 import { type LocalFile, pieceBytes } from "./local-files.ts";
 import type { Session } from "./session.ts";
@@ -28,20 +29,40 @@ export async function keepStanding(
   const { record, isSame, bytes } = await compareBytes(session, known);
   if (record === undefined || !isSame || isGone(record)) return undefined;
   const contentType = wishes.contentType ?? (await betterType(file, record, bytes, signal));
-  const change = { ...termsOf(wishes), contentType };
-  if (hasTerms(record, change)) return { ...record, outcome: "unchanged" };
+  // The type is sent only to change it: another program may have chosen one since the record was read.
+  const isTypeKept = wishes.contentType === undefined && contentType === record.contentType;
+  return await depositAgain(session, record, { ...termsOf(wishes), contentType: isTypeKept ? undefined : contentType });
+}
+
+/**
+ * Deposits the bytes of `record` by their digest; undefined where they must be sent. The cluster has to see the deposit even if
+ * nothing differs: it renews the file's age, and turns a default replica count into a chosen one.
+ */
+export async function depositAgain(
+  session: Session,
+  record: FileRecordJson,
+  terms: FileTerms,
+): Promise<DepositAnswerJson | undefined> {
+  const { name, sha256, size } = record;
+  const isUnchanged = hasTerms(record, withoutOwn(terms));
   try {
-    const edited = await session.together().edit(file.name, change, { ifMatch: `"v${record.version}"`, signal });
-    if (hasTerms(record, withoutOwn(change))) return { ...edited, outcome: "unchanged" };
-    return { ...edited, outcome: edited.replicas === record.replicas ? "replaced" : "replicas-changed" };
+    const answer = await session.together().putByDigest({ ...terms, name, sha256, size });
+    return answer !== undefined && isUnchanged ? { ...answer, outcome: "unchanged" } : answer;
   } catch (error) {
-    // A node of an older release does not take the time of a file, nor does a key that may only add; the bytes are there all the same.
-    const isRefused = error instanceof DepositoProblem && (isForbidden(error) || error.slug === "invalid-body");
-    if (isRefused && hasTerms(record, withoutOwn(change))) return { ...record, outcome: "unchanged" };
-    // Gone or changed meanwhile, or by a key that may only add: then it is sent, and the cluster decides.
-    if (isMissing(error) || failedCondition(error) || isForbidden(error)) return undefined;
-    throw error;
+    // No condition was sent, so this one is that of an add-only key. Nodes without the route have no rules, and so no ages.
+    const isAddOnly = failedCondition(error);
+    if (!isAddOnly && !isUnknownRoute(error)) throw error;
+    if (!isUnchanged) return undefined;
+    if (isAddOnly) warnNotRenewed(session);
+    return { ...record, outcome: "unchanged" };
   }
+}
+
+const warned = new WeakSet<Session>();
+
+function warnNotRenewed(session: Session): void {
+  if (!warned.has(session)) session.output.note(session.output.texts.notRenewed);
+  warned.add(session);
 }
 
 /**
@@ -66,7 +87,7 @@ function withoutOwn(terms: FileTerms): FileTerms {
 }
 
 /** The record outlives its last replica: only the bytes bring the file back. */
-function isGone(record: FileRecordJson | undefined): boolean {
+export function isGone(record: Pick<FileRecordJson, "state"> | undefined): boolean {
   return record?.state === "lost" || record?.state === "unreachable";
 }
 

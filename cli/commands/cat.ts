@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { ByteRange } from "../../client/index.ts";
 import { byName } from "../found-name.ts";
+import { oneFile } from "../option-rules.ts";
 import { byteRange, formerVersion, withCommonOptions } from "../options.ts";
 import { silentBoard } from "../progress.ts";
 import { retrieveFile } from "../retrieve-file.ts";
@@ -20,6 +21,7 @@ export function addCat(program: Command): void {
       .description("Writes the bytes of files to standard output, one after the other.")
       .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", byteRange)
       .option(...formerVersion),
+    { "--range": "always", "--former": { only: oneFile } },
   ).action((names: string[], options: CatOptions) =>
     inSession(options, async (session) => {
       for (const name of names) {

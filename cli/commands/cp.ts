@@ -20,6 +20,7 @@ export function addCp(program: Command): void {
       )
       .option("--new", "only where no file of the new name is there yet")
       .option("-r, --replicas <count>", "how many replicas the copy has", wholeNumber(1)),
+    { "--new": "always", "--replicas": "always" },
   ).action((name: string, to: string, options: CpOptions) =>
     inSession(options, (session) =>
       toOtherNames(session, name, to, {

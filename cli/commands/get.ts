@@ -4,12 +4,14 @@ import type { Command } from "commander";
 import type { ByteRange } from "../../client/index.ts";
 import { checkName } from "../../client/names.ts";
 import { CommandError } from "../command-error.ts";
+import { canAsk, confirm } from "../confirm.ts";
 import { sizeText } from "../format.ts";
 import { byName } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
 import { listUnder, type Survey, surveyUnder } from "../list-under.ts";
 import { LocalPlaces } from "../local-places.ts";
-import { byteRange, formerVersion, wholeNumber, withCommonOptions } from "../options.ts";
+import { oneFile } from "../option-rules.ts";
+import { byteRange, copyLinks, formerVersion, wholeNumber, withCommonOptions } from "../options.ts";
 import { factsOfSource } from "../own-facts.ts";
 import { paceOf } from "../pace.ts";
 import { NamesToCompare, placesInTheWay } from "../places-in-the-way.ts";
@@ -21,6 +23,7 @@ interface GetOptions extends CommonOptions, RateOptions {
   readonly force?: boolean;
   readonly keep?: boolean;
   readonly preserve?: boolean;
+  readonly copyLinks: boolean;
   readonly output?: string;
   readonly range?: ByteRange;
   readonly former?: number;
@@ -44,22 +47,33 @@ export function addGet(program: Command): void {
       )
       .option("--keep", "leave such files as they are, and name them")
       .option("--preserve", "also give the files the permissions that they had where they were deposited")
+      .option(...copyLinks)
       .option(...limitRate)
       .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", byteRange)
       .option(...formerVersion)
       .option("--parallel <count>", "so many files at a time, instead of as many as go well", wholeNumber(1, 64)),
+    {
+      "--output": "always",
+      "--force": "always",
+      "--keep": { conflicts: ["--force"] },
+      "--preserve": { conflicts: ["--range"] },
+      "--copy-links": "always",
+      "--limit-rate": "always",
+      "--range": "always",
+      "--former": { only: oneFile },
+      "--parallel": "always",
+    },
   ).action((names: string[], options: GetOptions) => inSession(options, (session) => get(session, names, options)));
 }
 
 async function get(session: Session, names: readonly string[], options: GetOptions): Promise<void> {
-  if (options.former !== undefined && names.some((name) => names.length > 1 || isFolder(name)))
-    throw new CommandError("usage", "--former is of one file", "deposito history shows what it was");
+  refuseForStandardOutput(options);
   const asked: string[] = [];
   const compared: Destination[] = [];
   let count = 0;
   let totalBytes: number | undefined = 0;
   const placeOf = (file: string, name: string) =>
-    destinationFor(file, name, options.output, names.length > 1 || isFolder(name));
+    destinationFor(file, name, options.output, names.length > 1 || isFolder(name), options.copyLinks);
   for (const given of names) {
     await session.attempt(given, async () => {
       const name = /^\.\/?$/.test(given) ? "" : given;
@@ -102,7 +116,8 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   const one = async (destination: Destination) => {
     const transfer = board.begin(destination.name);
     await session.attempt(destination.name, async () => {
-      if (options.range !== undefined && options.output !== destination.path) await refuseToShorten(destination);
+      const mayShorten = destination.target === "named" && options.keep !== true;
+      if (options.range !== undefined && !mayShorten) await refuseToShorten(destination);
       const retrieved = await byName(session, destination.name, (name) =>
         retrieveFile(session, { ...destination, name, version: options.former }, options.range, transfer, places),
       );
@@ -121,18 +136,15 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   if (spared.length === 0) return;
   session.output.closeBoard();
   if (options.keep === true) for (const { path } of spared) session.fail(staysHere(path));
-  else if (await isToBeReplaced(session, spared))
+  else if (await confirm(session, session.output.texts.confirmReplacing(spared.map(({ path }) => path ?? ""))))
     await inParallel(spared, limit, (destination) => one({ ...destination, sparesOther: false }));
 }
 
-function canAsk({ output }: Session): boolean {
-  return process.stdin.isTTY && !output.isJson;
-}
-
-async function isToBeReplaced({ output, signal }: Session, spared: readonly Destination[]): Promise<boolean> {
-  const { confirm } = await output.texts.prompts();
-  const paths = spared.map(({ path }) => path ?? "");
-  return await confirm({ message: output.texts.confirmReplacing(paths), default: false }, { signal });
+/** These depend on the value of `--output`, which option rules do not see. @throws {CommandError} `usage` */
+function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions): void {
+  if (output !== "-") return;
+  if (preserve === true) throw new CommandError("usage", "--preserve cannot be used with --output -");
+  if (parallel > 1) throw new CommandError("usage", "--parallel cannot be used with --output -");
 }
 
 function staysHere(path: string | undefined): CommandError {

@@ -53,7 +53,7 @@ export function addPut(program: Command): void {
         .description(
           "Deposits files under their own names, folders with everything in them, patterns, or standard input (-).\n" +
             "Links in a folder are followed as far as they stay in it.\n" +
-            "What is there already, byte for byte, is not stored again; so a command that was broken off can be repeated.",
+            "What is there already, byte for byte, is not sent again, but its age is renewed; an interrupted command can be repeated.",
         )
         .option("-r, --replicas <count>", "how many replicas to keep", wholeNumber(1))
         .option("-n, --name <name>", "the name in the cluster, for one file or standard input")
@@ -68,6 +68,19 @@ export function addPut(program: Command): void {
       .option("--from-command <command>", "deposit what it writes, under --name, if it ends well")
       .option(...limitRate)
       .option("--parallel <count>", "so many files at a time, instead of as many as go well", wholeNumber(1, 64)),
+    {
+      "--replicas": "always",
+      "--name": "always",
+      "--prefix": "always",
+      "--type": "always",
+      "--description": "always",
+      "--new": { conflicts: ["--if-match"] },
+      "--if-match": "always",
+      "--copy-links": "always",
+      "--from-command": "always",
+      "--limit-rate": "always",
+      "--parallel": "always",
+    },
   ).action((paths: string[], options: PutOptions) => inSession(options, (session) => put(session, paths, options)));
 }
 

@@ -1,6 +1,12 @@
 import type { Transfer } from "../progress.ts";
 import type { SyncPair } from "./side-files.ts";
 
+/** What a sync did to a file. `same`: its bytes and its replica count, though its time or permissions may have been updated. */
+export type SyncOutcome = "copied" | "recounted" | "same";
+
+/** What a file needs, judged by the two listings: nothing, an `update` that reads no bytes, or a comparison of its `bytes`. */
+export type Need = "nothing" | "update" | "bytes";
+
 /** What differs between both ways of a sync. */
 export interface Direction {
   /** Whether the side that is copied has the file. */
@@ -9,10 +15,12 @@ export interface Direction {
   nameOf(pair: SyncPair): string;
   /** The size of the file as it is to be. */
   sizeOf(pair: SyncPair): number;
-  /** Whether size, time and permissions say that both are the same. */
-  isKnown(pair: SyncPair): boolean;
+  /** `stepMs` is the precision of the local disk's times. */
+  needOf(pair: SyncPair, stepMs: number): Need;
   /** Makes the other side the same; only bytes that differ are sent. */
-  bring(pair: SyncPair, transfer: Transfer): Promise<"brought" | "unchanged">;
+  bring(pair: SyncPair, need: Need, transfer: Transfer): Promise<SyncOutcome>;
+  /** What `bring` would return or refuse. Changes nothing. */
+  predict(pair: SyncPair, need: Need): Promise<SyncOutcome>;
   /** Whether a file that the side that is copied does not have may go. */
   isRemovable(pair: SyncPair): boolean;
   /** Removes a file that the side that is copied does not have. */

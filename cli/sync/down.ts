@@ -1,6 +1,7 @@
 import { rm, rmdir } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { checkName } from "../../client/names.ts";
+import { requireWritable, type TargetFolder } from "../download-target.ts";
 import { sizeText } from "../format.ts";
 import { localPath, unplaceable } from "../local-name.ts";
 import { LocalPlaces, setOwnFacts } from "../local-places.ts";
@@ -8,54 +9,56 @@ import { factsOfSource, type OwnFacts } from "../own-facts.ts";
 import { retrieveFile } from "../retrieve-file.ts";
 import type { Session } from "../session.ts";
 import type { Direction } from "./direction.ts";
-import { linkOnTheWay, refuseOtherLink } from "./links.ts";
+import { linkOnTheWay } from "./links.ts";
+import { hasSameBytes, isCopyOf } from "./same-file.ts";
 import type { Choice, RemoteFile, SyncPair } from "./side-files.ts";
 import type { Sides } from "./sides.ts";
 
 /** From the cluster into a folder here. */
-export function downward(session: Session, { folder }: Sides, choice: Choice): Direction {
+export function downward(session: Session, { folder }: Sides, { copyLinks, skipLinks, isExcluded }: Choice): Direction {
   const { output } = session;
   const { texts } = output;
   const places = new LocalPlaces();
+  const target: TargetFolder = { folder, links: skipLinks ? "none" : copyLinks ? "all" : "inside", isExcluded };
   const pathOf = ({ place, local }: SyncPair) => local?.path ?? join(folder, place);
+  const writablePath = (pair: SyncPair, { name }: RemoteFile) => {
+    refuseUnplaceable(name, pair.place);
+    requireWritable(target, pathOf(pair));
+    return pathOf(pair);
+  };
   return {
     isSource: ({ remote }) => remote !== undefined,
     nameOf: pathOf,
     sizeOf: ({ remote }) => remote?.size ?? 0,
-    isKnown: (pair) => {
-      const { local, remote } = pair;
-      if (local === undefined || remote === undefined) return false;
-      const facts = factsIn(remote);
-      const isSame =
-        local.sizeBytes === remote.size &&
-        local.modifiedMs === facts.modifiedMs &&
-        (facts.mode ?? local.mode) === local.mode;
-      if (isSame) places.keep(local.path);
-      return isSame;
+    needOf: ({ local, remote }, stepMs) => {
+      if (local === undefined || remote === undefined || local.sizeBytes !== remote.size) return "bytes";
+      const { modifiedMs, mode = local.mode } = factsIn(remote);
+      if (!isCopyOf(local, { modifiedMs, storedMs: Date.parse(remote.updatedAt) }, stepMs)) return "bytes";
+      places.keep(local.path);
+      // Disks without permissions differ in them for ever, which is no reason to read the file.
+      return mode === local.mode ? "nothing" : "update";
     },
-    bring: async (pair, transfer) => {
-      const { place, remote } = pair;
-      if (remote === undefined) return "unchanged";
-      refuseUnplaceable(remote.name, place);
-      const path = pathOf(pair);
+    bring: async (pair, need, transfer) => {
+      const { local, remote } = pair;
+      if (remote === undefined) return "same";
+      const path = writablePath(pair, remote);
       const like = factsIn(remote);
-      if (pair.local === undefined) refuseOtherLink(folder, place, choice);
-      // An empty folder is no file, and may be in the way of one.
-      if (pair.local === undefined) await rmdir(path).catch(() => undefined);
-      const { size, sha256, isNew } = await retrieveFile(
-        session,
-        { name: remote.name, path, likeOf: () => like, listed: remote },
-        undefined,
-        transfer,
-        places,
-      );
-      if (!isNew) {
-        await setOwnFacts(path, like);
-        return "unchanged";
+      if (need === "update") {
+        await setOwnFacts(path, { ...like, modifiedMs: undefined });
+        return "same";
       }
+      // An empty folder is no file, and may be in the way of one.
+      if (local === undefined) await rmdir(path).catch(() => undefined);
+      const destination = { name: remote.name, path, target, likeOf: () => like, listed: remote };
+      const { size, sha256, isNew } = await retrieveFile(session, destination, undefined, transfer, places);
+      if (!isNew) return "same";
       const words = `${texts.outcomes.retrieved}  ${path}  ${sizeText(size, texts.locale)}`;
       output.result({ name: remote.name, path, size, sha256, outcome: "retrieved" }, words);
-      return "brought";
+      return "copied";
+    },
+    predict: async (pair, need) => {
+      if (pair.remote !== undefined) writablePath(pair, pair.remote);
+      return need === "update" || (await hasSameBytes(pair, session.signal)) ? "same" : "copied";
     },
     // What a link to a folder leads to is also elsewhere.
     isRemovable: ({ place }) => linkOnTheWay(folder, dirname(place)) === undefined,

@@ -1,21 +1,89 @@
-/**
- * Whether a path is left out by one of the patterns: `*` stands for any part of a name, `**` also for folders, `?` for one character.
- * One without `/` means a file or folder of that name anywhere, others the path from the top on. Names that only look the same are one.
- */
-export function excluding(patterns: readonly string[]): (place: string) => boolean {
-  const forms = patterns.map((pattern) => formOf(pattern.normalize("NFC")));
-  return (place) => forms.some((form) => form.test(place.normalize("NFC")));
+import { posix } from "node:path";
+import { CommandError } from "../command-error.ts";
+import type { IsExcluded } from "../local-tree.ts";
+
+/** The folder that is synced, as far as patterns depend on it. */
+export interface PatternRoot {
+  /** For messages. */
+  readonly name: string;
+  /** Whether `path`, the beginning of a pattern up to a `/`, stands for the folder itself. */
+  isNamedBy(path: string): Promise<boolean>;
 }
 
-function formOf(pattern: string): RegExp {
-  const inner = pattern.replace(/^\/|\/$/g, "");
+const mostGlobs = 1000;
+
+/** Only what a shell has by default: `!`, `#` and parentheses are text, and `*` also matches a leading dot. */
+const globOptions = {
+  dot: true,
+  nobrace: true,
+  nocomment: true,
+  noext: true,
+  nonegate: true,
+  normalize: true,
+  platform: "linux",
+} as const;
+
+/**
+ * Compiles the patterns of `--exclude`. One without `/` matches a name at any depth, any other a path from the top; `/` at the end
+ * restricts it to folders. A pattern that can be read in several ways excludes what any of them matches.
+ * @throws {CommandError} `usage` for a pattern that can match nothing
+ */
+export async function excluding(patterns: readonly string[], root: PatternRoot): Promise<IsExcluded> {
+  if (patterns.length === 0) return () => false;
+  const { braceExpand, Minimatch } = await import("minimatch");
+  const globs = new Set<string>();
+  for (const typed of patterns) {
+    const pattern = process.platform === "win32" ? typed.replaceAll("\\", "/") : typed;
+    const alternatives = braceExpand(pattern, { braceExpandMax: mostGlobs + 1 });
+    const asText = (path: string) => path.replaceAll(/[[\]\\]/g, "\\$&"); // `[id].tsx` is a common name
+    const found = (await pathsIn(root, pattern)).map(asText);
+    for (const alternative of alternatives) {
+      const paths = await pathsIn(root, alternative);
+      if (paths.length === 0) throw matchesNothing(alternative, root);
+      found.push(...paths);
+    }
+    if (found.length === 0) throw matchesNothing(typed, root);
+    const own = new Set<string>();
+    for (const glob of found.values().flatMap(crossingFolders))
+      if (own.add(glob).size > mostGlobs)
+        throw new CommandError(
+          "usage",
+          `--exclude ${typed} stands for more than ${mostGlobs} patterns`,
+          "use * or [0-9]",
+        );
+    for (const glob of own) for (const each of withContents(glob)) globs.add(each);
+  }
+  const matchers = Array.from(globs, (glob) => new Minimatch(glob, globOptions));
+  return (place) => matchers.some((matcher) => matcher.match(place));
+}
+
+/** The pattern as paths from the top of the folder: as it is written, and without the folder's own path if it begins with that. */
+async function pathsIn(root: PatternRoot, pattern: string): Promise<readonly string[]> {
   const isAnywhere = !pattern.replace(/\/$/, "").includes("/");
-  const form = inner.replaceAll(/\*\*\/?|\*|\?|[\\^$.|+()[\]{}]/g, (part) => {
-    if (part === "**/") return "(?:.*/)?";
-    if (part === "**") return ".*";
-    if (part === "*") return "[^/]*";
-    return part === "?" ? "[^/]" : `\\${part}`;
-  });
-  // A folder is left out with all that is in it; `/` at the end means only folders.
-  return new RegExp(`${isAnywhere ? "(?:^|/)" : "^"}${form}${pattern.endsWith("/") ? "/" : "(?:/|$)"}`, "su");
+  const paths = [pattern];
+  for (const { index } of pattern.matchAll(/\/(?=.)/gs))
+    if (await root.isNamedBy(pattern.slice(0, index + 1))) paths.push(pattern.slice(index + 1));
+  return paths
+    .map((path) => posix.join(".", path))
+    .filter((path) => !/^\.\.?(\/|$)/.test(path))
+    .map((path) => (isAnywhere ? `**/${path}` : path));
+}
+
+/** As in rsync, `**` crosses folders also inside a name (`build/**.o`), where minimatch takes it for `*`. */
+function* crossingFolders(glob: string): Generator<string> {
+  const inName = /(?<=[^/*])\*{2,}|\*{2,}(?=[^/*])|\*{3,}/;
+  if (!inName.test(glob)) return yield glob;
+  for (const part of ["*", "*/**/*"]) yield* crossingFolders(glob.replace(inName, part));
+}
+
+/** A folder is excluded with all that is in it. */
+function withContents(glob: string): readonly string[] {
+  if (!glob.endsWith("/")) return [glob, `${glob}/**`];
+  // A last `**` may stand for no folder at all, which would match files too.
+  return [`${glob.replace(/(?<=^|\/)\*\*\/$/, "**/*/")}**`];
+}
+
+function matchesNothing(pattern: string, { name }: PatternRoot): CommandError {
+  const hint = "name something inside the folder, such as cache/, ./notes or '*.tmp'";
+  return new CommandError("usage", `--exclude ${pattern} can match nothing in ${name}`, hint);
 }

@@ -3,9 +3,8 @@ import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { listUnder } from "../list-under.ts";
 import { searchOf } from "../local-files.ts";
-import { factsOf, filesBelow, type TreeFile } from "../local-tree.ts";
+import { factsOf, filesBelow, type IsExcluded, type TreeFile } from "../local-tree.ts";
 import type { Session } from "../session.ts";
-import { excluding } from "./excluding.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sides } from "./sides.ts";
 
@@ -18,9 +17,10 @@ export interface RemoteFile extends Omit<FileRecordJson, "placement"> {
 export type SyncPair = Pair<TreeFile, RemoteFile>;
 
 export interface Choice {
-  readonly exclude: readonly string[];
+  readonly isExcluded: IsExcluded;
   readonly copyLinks: boolean;
   readonly skipLinks: boolean;
+  readonly dryRun: boolean;
 }
 
 /**
@@ -32,22 +32,17 @@ export async function localFiles(session: Session, { folder, isUp }: Sides, choi
   if (!isThere) return [];
   if (!(await factsOf(folder)).isDirectory())
     throw new CommandError("usage", `${folder} is a file`, "deposito put and deposito get are for single files");
-  const isLeftOut = excluding(choice.exclude);
   const search = { ...searchOf(session, choice), ...choice, signal: session.signal };
-  const found = filesBelow(folder, { ...search, onLeftOut: (error) => session.fail(error) });
-  const files: TreeFile[] = [];
-  for await (const file of found) if (!isLeftOut(file.place)) files.push(file);
-  return files;
+  return await Array.fromAsync(filesBelow(folder, { ...search, onLeftOut: (error) => session.fail(error) }));
 }
 
 /** What begins with the prefix in the cluster, but for the empty files with which S3 programs mark folders. */
 export async function remoteFiles(session: Session, { prefix }: Sides, choice: Choice): Promise<RemoteFile[]> {
-  const isLeftOut = excluding(choice.exclude);
   const files: RemoteFile[] = [];
   for await (const { placement: _, ...record } of listUnder(session, prefix)) {
     const place = record.name.slice(prefix.length);
     const isMark = record.size === 0 && (place === "" || place.endsWith("/"));
-    if (!isMark && !isLeftOut(place)) files.push({ ...record, place });
+    if (!isMark && !choice.isExcluded(place)) files.push({ ...record, place });
   }
   return files;
 }

@@ -23,6 +23,6 @@ export function sidesOf(from: string, to: string): Sides {
   return { folder, prefix: name === "" || name.endsWith("/") ? name : `${name}/`, isUp };
 }
 
-function isHere(path: string): boolean {
+export function isHere(path: string): boolean {
   return isAbsolute(path) || /^\.\.?([/\\]|$)/.test(path);
 }

@@ -1,12 +1,14 @@
 import { depositFile } from "../deposit-file.ts";
 import { sizeText } from "../format.ts";
 import { isMissing } from "../found-name.ts";
-import { timeOf } from "../own-facts.ts";
+import { factsOfSource } from "../own-facts.ts";
 import { replicasText } from "../replicas.ts";
 import type { Session } from "../session.ts";
-import type { Direction } from "./direction.ts";
+import { depositAgain, isGone } from "../standing-file.ts";
+import type { Direction, SyncOutcome } from "./direction.ts";
 import { linkOnTheWay } from "./links.ts";
-import type { Choice } from "./side-files.ts";
+import { hasSameBytes, isSourceOf } from "./same-file.ts";
+import type { Choice, RemoteFile } from "./side-files.ts";
 import type { Sides } from "./sides.ts";
 
 /** From a folder here into the cluster. */
@@ -21,28 +23,35 @@ export function upward(
     isSource: ({ local }) => local !== undefined,
     nameOf: ({ place, remote }) => remote?.name ?? prefix + place,
     sizeOf: ({ local }) => local?.sizeBytes ?? 0,
-    isKnown: ({ local, remote }) =>
-      remote?.size === local?.sizeBytes &&
-      remote?.sourceModifiedAt === timeOf(local?.modifiedMs) &&
-      remote?.sourceMode === (local?.mode ?? remote?.sourceMode) &&
-      (replicas ?? remote?.replicas) === remote?.replicas &&
-      remote?.state !== "lost" &&
-      remote?.state !== "unreachable",
-    bring: async ({ place, local, remote }, transfer) => {
-      if (local === undefined) return "unchanged";
+    needOf: ({ local, remote }, stepMs) => {
+      if (local === undefined || remote === undefined || isGone(remote)) return "bytes";
+      const isSame =
+        local.sizeBytes === remote.size &&
+        isSourceOf(local, factsOfSource(remote).modifiedMs, stepMs) &&
+        remote.sourceMode === (local.mode ?? remote.sourceMode);
+      if (!isSame) return "bytes";
+      // Also where the count is the same: a record does not show whether it was chosen, and rules change one that was not.
+      return replicas === undefined ? "nothing" : "update";
+    },
+    bring: async ({ place, local, remote }, need, transfer) => {
+      if (local === undefined) return "same";
       const { path, sizeBytes } = local;
+      const record = remote && { ...remote, placement: [] };
       const known = {
         file: { path, name: remote?.name ?? prefix + place, sizeBytes },
-        record: remote && { ...remote, placement: [] },
+        record,
         askedAtMs: Number.NEGATIVE_INFINITY, // the list may be old by now
       };
-      const answer = await depositFile(session, known, { replicas }, transfer);
-      if (answer.sha256 === remote?.sha256) return "unchanged";
-      const { outcome, name, size } = answer;
+      const updated = need === "update" && record ? await depositAgain(session, record, { replicas }) : undefined;
+      const answer = updated ?? (await depositFile(session, known, { replicas }, transfer));
+      const { outcome, name, size, sha256 } = answer;
+      const result = outcomeOf(remote, outcome !== "created" && sha256 === remote?.sha256, answer.replicas);
       const words = `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(answer, texts)}`;
-      output.result(answer, words);
-      return "brought";
+      if (result !== "same") output.result(answer, words);
+      return result;
     },
+    predict: async (pair, need) =>
+      outcomeOf(pair.remote, need === "update" || (await hasSameBytes(pair, session.signal)), replicas),
     // What a link stands for here is left out, and not missing.
     isRemovable: ({ place }) => !skipLinks || linkOnTheWay(folder, place) === undefined,
     remove: async ({ remote }) => {
@@ -58,4 +67,9 @@ export function upward(
       output.result({ name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);
     },
   };
+}
+
+function outcomeOf(before: RemoteFile | undefined, isSameBytes: boolean, replicas: number | undefined): SyncOutcome {
+  if (before === undefined || isGone(before) || !isSameBytes) return "copied";
+  return replicas === undefined || replicas === before.replicas ? "same" : "recounted";
 }

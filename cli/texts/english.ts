@@ -32,8 +32,15 @@ export const english = {
   checked: (same: number, different: number, missing: number, unsafe: number) =>
     `${same} the same, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} the same but not safe`}`,
   failedInAll: (count: number) => (count === 1 ? "this failed:" : `these ${count} failed:`),
-  would: { copy: "would copy", remove: "would remove" },
+  would: { copy: "would copy", recount: "would change replicas", remove: "would remove" },
   synced: (copied: number, same: number) => `${copied === 1 ? "1 file" : `${copied} files`} copied, ${same} the same`,
+  wouldSync: (copied: number, removed: number, same: number) =>
+    `would copy ${copied} and remove ${removed} files; ${same} the same`,
+  syncCounts: {
+    recounted: (count: number) => `${count} with another replica count`,
+    failed: (count: number) => `${count} failed`,
+  },
+  notRenewed: "this key only adds: unchanged files keep their age for rules, and --replicas is not recorded for them",
   nothingDeleted: "nothing was deleted, because not all could be read or copied",
   noFiles: (paths: string) => `there are no files in ${paths}`,
   ownLeftOut: (path: string) =>

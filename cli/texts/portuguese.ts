@@ -33,8 +33,15 @@ export const portuguese: Texts = {
   checked: (same, different, missing, unsafe) =>
     `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais mas não seguros`}`,
   failedInAll: (count) => (count === 1 ? "isto falhou:" : `estes ${count} falharam:`),
-  would: { copy: "copiaria", remove: "removeria" },
+  would: { copy: "copiaria", recount: "mudaria as réplicas", remove: "removeria" },
   synced: (copied, same) => `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} iguais`,
+  wouldSync: (copied, removed, same) => `copiaria ${copied} e removeria ${removed} arquivos; ${same} iguais`,
+  syncCounts: {
+    recounted: (count) => `${count} com outro número de réplicas`,
+    failed: (count) => `${count} com falha`,
+  },
+  notRenewed:
+    "esta chave só adiciona: arquivos inalterados mantêm sua idade para as regras, e --replicas não é registrado para eles",
   nothingDeleted: "nada foi apagado, porque nem tudo pôde ser lido ou copiado",
   noFiles: (paths) => `não há arquivos em ${paths}`,
   ownLeftOut: (path) => `deixado de fora: ${path}, onde deposito guarda o que é seu; indicado por si mesmo, é incluído`,

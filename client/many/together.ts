@@ -1,5 +1,6 @@
 import type { Connection } from "../connection.ts";
 import type { PutOptions } from "../deposit.ts";
+import { type DepositByDigest, depositsByDigest } from "../deposit-by-digest.ts";
 import type { Source } from "../source.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./archive-of.ts";
@@ -19,6 +20,8 @@ interface Singly {
  * way share the next one. Each is answered or refused by itself, as always.
  */
 export class Together implements Singly {
+  /** @internal */
+  readonly putByDigest: DepositByDigest;
   readonly #singly: Singly;
   readonly #puts: Gathered<SmallFile, DepositAnswerJson>;
   readonly #edits: Gathered<FileToEdit, FileRecordJson>;
@@ -28,6 +31,7 @@ export class Together implements Singly {
   /** @internal */
   constructor(connection: Connection, singly: Singly, signal: AbortSignal | undefined) {
     this.#singly = singly;
+    this.putByDigest = depositsByDigest(connection, signal);
     const putOne = ({ name, source, ...own }: FileToPut) => singly.put(name, source, { ...own, signal });
     const puts = new ManyPuts(connection, { signal, isAskedFirst: false }, putOne);
     this.#puts = new Gathered(

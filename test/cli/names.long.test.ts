@@ -62,7 +62,7 @@ describe("Command line: names as people type them", async () => {
     assert.deepEqual(await names(), ["photos-old"]);
   });
 
-  test("what a folder here has in common with the cluster costs one list, however many files it is", async (t) => {
+  test("what a folder here has in common with the cluster costs one list and a few batches, however many files it is", async (t) => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "site"));
     for (let at = 0; at < 30; at++) writeFileSync(join(folder, "site", `${at}.txt`), `${at}`);
@@ -76,11 +76,10 @@ describe("Command line: names as people type them", async () => {
     const { stdout } = await run(["put", "site"], { folder });
     assert.equal(stdout.match(/^unchanged {2}/gm)?.length, 28, stdout);
     assert.match(stdout, /^replaced {2}site\/5\.txt /m);
-    assert.deepEqual(asked.filter((line) => !line.startsWith("GET /v1/records?")).sort(), [
-      "POST /v1/archive",
-      "POST /v1/changes",
-    ]);
-    assert.ok(asked.length <= 5, asked.join("\n"));
+    const changes = asked.filter((line) => !line.startsWith("GET /v1/records?"));
+    assert.deepEqual(new Set(changes), new Set(["POST /v1/archive", "POST /v1/changes"]));
+    assert.ok(asked.length - changes.length <= 3, asked.join("\n"));
+    assert.ok(changes.length < 15, "unchanged files are deposited by digest, in batches");
     assert.equal((await client.stat("site/7.txt")).contentType, "text/plain; charset=utf-8");
   });
 

@@ -29,4 +29,6 @@ test("Command line: put by a key that only adds deposits what is new, also besid
   utimesSync(join(folder, "backup/a"), 1, 1);
   const touched = await sync();
   assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are there\n${touched.stderr}`);
+  const again = await runDeposito(["put", "backup"], environment, { folder });
+  assert.deepEqual([again.code, again.stderr.match(/unchanged files keep their age/g)?.length], [0, 1], again.stderr);
 });

@@ -63,8 +63,8 @@ test("Command line: a file that sync has found, and that was changed before its 
     const path = join(folder, place);
     writeFileSync(path, "x".repeat(sizeBytes));
     utimesSync(path, changed, changed);
-    const local = { path, place, real: path, sizeBytes, modifiedMs: found.getTime(), mode: "0600" };
-    await bring({ place, local, remote: undefined }, silentBoard.begin(place));
+    const local = { path, place, real: path, sizeBytes, modifiedMs: found.getTime(), mode: "0600", changedMs: 0 };
+    await bring({ place, local, remote: undefined }, "bytes", silentBoard.begin(place));
     assert.equal((await client.stat(place)).sourceModifiedAt, changed.toISOString());
   }
 });

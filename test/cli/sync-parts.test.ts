@@ -1,21 +1,75 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import fc from "fast-check";
 import { RateLimit } from "../../cli/rate-limit.ts";
-import { excluding } from "../../cli/sync/excluding.ts";
+import { excluding, type PatternRoot } from "../../cli/sync/excluding.ts";
 import { paired } from "../../cli/sync/pairs.ts";
+import { isCopyOf, isSourceOf, timeStepOf } from "../../cli/sync/same-file.ts";
 
-test("Sync: patterns leave out names anywhere, paths from the top, and folders with what is in them", () => {
-  const places = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]"];
-  const leftOut = (...patterns: string[]) => places.filter(excluding(patterns));
-  assert.deepEqual(leftOut("*.tmp"), ["a.tmp", "b/a.tmp"]);
-  assert.deepEqual(leftOut("/*.tmp"), ["a.tmp"]);
-  assert.deepEqual(leftOut("cache/"), ["cache/x", "b/cache/x"]);
-  assert.deepEqual(leftOut("cache"), ["cache/x", "b/cache/x", "cache"]);
-  assert.deepEqual(leftOut("b/?/d"), ["b/c/d"]);
-  assert.deepEqual(leftOut("**/d", "x[1]"), ["b/c/d", "b/cc/d", "x[1]"]);
-  assert.deepEqual(leftOut(), []);
+const root: PatternRoot = { name: "./here", isNamedBy: async (path) => path === "/home/[me]/here/" };
+
+test("Sync: patterns leave out names anywhere, paths from the top, and folders with what is in them", async () => {
+  const places = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]", "x1", "a (1)", "!#"];
+  for (const [pattern, ...expected] of [
+    ["*.tmp", "a.tmp", "b/a.tmp"],
+    ["/*.tmp", "a.tmp"],
+    ["./*.tmp", "a.tmp"],
+    ["cache/", "cache/x", "b/cache/x"],
+    ["cache", "cache/x", "b/cache/x", "cache"],
+    ["b/?/d", "b/c/d"],
+    ["**/d", "b/c/d", "b/cc/d"],
+    ["b/**d", "b/c/d", "b/cc/d"],
+    ["b//c/./d", "b/c/d"],
+    ["x[1]", "x[1]", "x1"],
+    ["x\\[1\\]", "x[1]"],
+    ["x[!2]", "x1"],
+    ["{d,./cache/}", "cache/x", "b/c/d", "b/cc/d"],
+    ["* (1)", "a (1)"],
+    ["!#", "!#"],
+    ["/home/[me]/here/cache", "cache/x", "cache"],
+  ] as const)
+    assert.deepEqual(places.filter(await excluding([pattern], root)), expected, pattern);
+  assert.deepEqual(places.filter(await excluding([], root)), []);
   for (const pattern of ["caf\u00e9/", "cafe\u0301/"])
-    assert.ok(["caf\u00e9/x", "cafe\u0301/x"].every(excluding([pattern])), "names that look the same");
+    assert.ok(["caf\u00e9/x", "cafe\u0301/x"].every(await excluding([pattern], root)), "names that look the same");
+});
+
+test("Sync: any path excludes itself, whatever characters it has", async () => {
+  const name = fc
+    .string({
+      unit: fc.constantFrom(..."ab1-,.!#^$+@|()[]{}\\ \n*?".split(""), "\u{1f600}"),
+      minLength: 1,
+      maxLength: 6,
+    })
+    .filter((text) => !/^[.{},\\]+$/.test(text));
+  await fc.assert(
+    fc.asyncProperty(fc.array(name, { minLength: 1, maxLength: 3 }), async (names) => {
+      const path = names.join("/");
+      assert.ok([path, `${path}/`, `${path}/inside`].every(await excluding([path], root)));
+    }),
+    { numRuns: 1000 },
+  );
+});
+
+test("Sync: a pattern that can match nothing, or stands for too many, is refused", async () => {
+  for (const pattern of [".", "./", "/", "..", "../other", "a/../..", "{a,../b}", "{1..9999}", "a**".repeat(30)])
+    await assert.rejects(excluding([pattern], root), { ending: "usage" }, pattern);
+});
+
+test("Sync: times are compared as coarsely as the disk keeps them, and no more", () => {
+  const stepOf = (...times: number[]) => timeStepOf(times.map((modifiedMs) => ({ modifiedMs })));
+  assert.deepEqual(
+    [stepOf(2000, 8000), stepOf(2000, 3000), stepOf(2000, 3010), stepOf(2000, 3011)],
+    [2000, 1000, 10, 1],
+  );
+  const onFat = { modifiedMs: 4000, changedMs: 4000 };
+  const times = [2000, 2001, 4000, 5999, 6000];
+  const copies = times.filter((modifiedMs) => isCopyOf(onFat, { modifiedMs, storedMs: 9000 }, 2000));
+  assert.deepEqual(copies, [2001, 4000, 5999], "systems round up or down");
+  const sources = times.filter((modifiedMs) => isSourceOf(onFat, modifiedMs, 2000));
+  assert.deepEqual(sources, [4000, 5999], "a local file that is newer may have been edited");
+  const unpacked = { modifiedMs: 4000, changedMs: 8123.5 };
+  assert.equal(isCopyOf(unpacked, { modifiedMs: 5000, storedMs: 9000 }, 2000), false, "it was replaced since");
 });
 
 test("Sync: names that look the same are one file, unless each has its own counterpart", () => {

@@ -5,36 +5,17 @@ import {
   linkSync,
   lstatSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
   rmSync,
   statSync,
   symlinkSync,
   utimesSync,
-  writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryFolder } from "../support/serve.ts";
+import { contentOf, longAgo, write } from "./support/folders.ts";
 import { startPerson } from "./support/person.ts";
-
-/** Long ago, so that no file is read twice for having just been written. */
-const longAgo = new Date("2020-02-03T04:05:06.789Z");
-
-function write(folder: string, files: Readonly<Record<string, string>>): void {
-  for (const [place, text] of Object.entries(files)) {
-    const path = join(folder, place);
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text);
-    utimesSync(path, longAgo, longAgo);
-  }
-}
-
-function contentOf(folder: string): Record<string, string> {
-  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).sort();
-  const files = paths.filter((path) => statSync(join(folder, path)).isFile());
-  return Object.fromEntries(files.map((path) => [path, readFileSync(join(folder, path), "utf8")]));
-}
 
 async function start(t: TestContext) {
   const person = await startPerson();

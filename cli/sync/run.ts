@@ -1,0 +1,92 @@
+import { inParallel } from "../in-parallel.ts";
+import { Pace, paceOf } from "../pace.ts";
+import type { Session } from "../session.ts";
+import type { Direction, Need, SyncOutcome } from "./direction.ts";
+import type { SyncPair } from "./side-files.ts";
+
+interface RunOptions {
+  readonly dryRun: boolean;
+  readonly parallel: number | undefined;
+}
+
+/** Carries out the steps of one sync, or predicts them. Each file is counted once, by its outcome: no count is derived from others. */
+export class SyncRun {
+  readonly #session: Session;
+  readonly #way: Direction;
+  readonly #options: RunOptions;
+  readonly #counts = { copied: 0, recounted: 0, same: 0, removed: 0, failed: 0 };
+
+  constructor(session: Session, way: Direction, options: RunOptions) {
+    this.#session = session;
+    this.#way = way;
+    this.#options = options;
+  }
+
+  /** Counts files that need nothing. */
+  skip(count: number): void {
+    this.#counts.same += count;
+  }
+
+  async bring(pairs: readonly SyncPair[], need: Need): Promise<void> {
+    if (pairs.length === 0) return;
+    const { output } = this.#session;
+    const { dryRun, parallel } = this.#options;
+    const way = this.#way;
+    const bytesOf = (pair: SyncPair) => (need === "bytes" ? way.sizeOf(pair) : 0);
+    const totalBytes = pairs.reduce((sum, pair) => sum + bytesOf(pair), 0);
+    const board = await output.openBoard(pairs.length, dryRun || need !== "bytes" ? undefined : totalBytes);
+    const one = async (pair: SyncPair) => {
+      const transfer = board.begin(way.nameOf(pair));
+      await this.#count(pair, () => (dryRun ? this.#predict(pair, need) : way.bring(pair, need, transfer)));
+      transfer.end();
+    };
+    // One at a time, a dry run lists the same files in the same order.
+    await inParallel(pairs, parallel ?? (dryRun ? 1 : paceOf(pairs.length, totalBytes)), one, bytesOf);
+    output.closeBoard();
+  }
+
+  /** After any failure nothing is removed. A dry run lists the files all the same: the failure may be gone by the real run. */
+  async remove(pairs: readonly SyncPair[]): Promise<void> {
+    if (pairs.length === 0) return;
+    const { output, exitCode } = this.#session;
+    const { dryRun } = this.#options;
+    if (exitCode !== 0 && !dryRun) return output.note(output.texts.nothingDeleted);
+    await inParallel(pairs, new Pace(), (pair) =>
+      this.#count(pair, async () => {
+        if (dryRun) this.#announce(pair, "remove");
+        else await this.#way.remove(pair);
+        return "removed";
+      }),
+    );
+  }
+
+  get summary(): string {
+    const { synced, wouldSync, syncCounts } = this.#session.output.texts;
+    const { copied, same, removed } = this.#counts;
+    const others = (["recounted", "failed"] as const)
+      .filter((kind) => this.#counts[kind] > 0)
+      .map((kind) => syncCounts[kind](this.#counts[kind]));
+    return [this.#options.dryRun ? wouldSync(copied, removed, same) : synced(copied, same), ...others].join(", ");
+  }
+
+  async #count(pair: SyncPair, act: () => Promise<SyncOutcome | "removed">): Promise<void> {
+    let outcome: SyncOutcome | "removed" | "failed" = "failed";
+    await this.#session.attempt(this.#way.nameOf(pair), async () => {
+      outcome = await act();
+    });
+    this.#counts[outcome] += 1;
+  }
+
+  async #predict(pair: SyncPair, need: Need): Promise<SyncOutcome> {
+    this.#session.signal.throwIfAborted();
+    const outcome = await this.#way.predict(pair, need);
+    if (outcome !== "same") this.#announce(pair, outcome === "copied" ? "copy" : "recount");
+    return outcome;
+  }
+
+  #announce(pair: SyncPair, would: "copy" | "recount" | "remove"): void {
+    const { output } = this.#session;
+    const name = this.#way.nameOf(pair);
+    output.result({ name, would }, `${output.texts.would[would]}  ${name}`);
+  }
+}
