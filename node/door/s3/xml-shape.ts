@@ -7,14 +7,14 @@ import type { S3Code } from "./errors.ts";
 export type Shape = Text | Flag | Unsupported | Group;
 export type Children = Readonly<Record<string, Shape | List>>;
 
-interface Text {
+export interface Text {
   readonly type: "text";
   readonly maxLength: number;
 }
-interface Flag {
+export interface Flag {
   readonly type: "flag";
 }
-interface Unsupported {
+export interface Unsupported {
   readonly type: "unsupported";
   readonly advice: string;
   readonly defaults: readonly string[];
@@ -23,7 +23,7 @@ export interface Group<Of extends Children = Children> {
   readonly type: "group";
   readonly children: Of;
 }
-interface List<Of extends Shape = Shape> {
+export interface List<Of extends Shape = Shape> {
   readonly type: "list";
   readonly item: Of;
   readonly maxCount: number;
