@@ -1,7 +1,9 @@
 import type { PutOptions } from "../deposit.ts";
 import { type FileTerms, termFields, termNames } from "../file-terms.ts";
 import { checkName } from "../names.ts";
+import { sha256Of } from "../sha256.ts";
 import { openSource, type Source } from "../source.ts";
+import { recordPrefix, sha256Keyword } from "../tar/digests.ts";
 import { paddingOf, type TarHeader } from "../tar/format.ts";
 import { tarEnd, tarHead } from "../tar/write.ts";
 
@@ -18,6 +20,8 @@ export interface SmallFile {
   readonly name: string;
   readonly file: FileToPut;
   readonly bytes: Uint8Array<ArrayBuffer>;
+  /** Of `bytes`, in hex. */
+  readonly sha256: string;
 }
 
 /** Of larger files the bytes cost more than the request. */
@@ -31,7 +35,7 @@ export async function readSmall(file: FileToPut): Promise<SmallFile | undefined>
   // In an archive these would be other names, or folders.
   if (/^\/|\/$/.test(file.name) || sizeBytes > smallBytes || !isRepeatable) return undefined;
   const bytes = opened.bytes ?? (await readAll(opened.open(), sizeBytes));
-  return { name: file.name, file, bytes };
+  return { name: file.name, file, bytes, sha256: sha256Of(bytes) };
 }
 
 async function readAll(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {
@@ -47,8 +51,8 @@ async function readAll(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): Pr
 
 /** The archive that deposits the files, with what each says of itself or `common` of all. */
 export function archiveOf(files: readonly SmallFile[], common: FileTerms): Uint8Array<ArrayBuffer> {
-  const parts = files.flatMap(({ name, file, bytes }) => {
-    const records = recordsOf(file, common);
+  const parts = files.flatMap(({ name, file, bytes, sha256 }) => {
+    const records = recordsOf(file, common).set(sha256Keyword, sha256);
     return [
       tarHead({ name, sizeBytes: bytes.length, ...ownFactsIn(records), records }),
       bytes,
@@ -67,7 +71,10 @@ export function archiveOf(files: readonly SmallFile[], common: FileTerms): Uint8
 
 /** The entry itself says when a file was changed, from 1970 on, and its permissions; one without a mode says neither. */
 function ownFactsIn(records: Map<string, string>): Pick<TarHeader, "modifiedMs" | "mode"> {
-  const [time, permissions] = [`DEPOSITO.${termFields.sourceModifiedAt}`, `DEPOSITO.${termFields.sourceMode}`];
+  const [time, permissions] = [
+    `${recordPrefix}${termFields.sourceModifiedAt}`,
+    `${recordPrefix}${termFields.sourceMode}`,
+  ];
   const modifiedMs = Date.parse(records.get(time) ?? "");
   const mode = Number.parseInt(/^[0-7]{4}$/.exec(records.get(permissions) ?? "")?.[0] ?? "0", 8);
   if (mode === 0 || !(modifiedMs >= 0)) return { modifiedMs: 0, mode: 0 };
@@ -79,7 +86,7 @@ function ownFactsIn(records: Map<string, string>): Pick<TarHeader, "modifiedMs" 
 function recordsOf(file: FileToPut, common: FileTerms): Map<string, string> {
   const records = new Map<string, string>();
   const say = (field: string, value: string | number | undefined) => {
-    if (value !== undefined) records.set(`DEPOSITO.${field}`, String(value));
+    if (value !== undefined) records.set(`${recordPrefix}${field}`, String(value));
   };
   for (const name of termNames) say(termFields[name], file[name] ?? common[name]);
   say("If-Match", file.ifMatch);

@@ -1,5 +1,6 @@
 import { type Connection, readJson } from "../connection.ts";
 import type { ChangeResult, ChangesAnswer } from "../many-wire.ts";
+import { digestField, sha256Of } from "../sha256.ts";
 import type { EditRequest, FileRecordJson } from "../wire.ts";
 import { inGroups, type Many, resultsOf } from "./in-groups.ts";
 import { type FailedFile, isUnknownRoute, orFailed, resultOf } from "./results.ts";
@@ -51,8 +52,14 @@ export async function changeFiles(
   signal: AbortSignal | undefined,
 ): Promise<readonly (ChangeResult | FailedFile)[]> {
   return await untilDecided(connection, changes, signal, async (some, key) => {
-    const headers = { "idempotency-key": key };
-    const ask = { method: "POST", path: "/v1/changes", headers, json: { changes: some }, signal };
+    // A damaged name would change or remove another file.
+    const body = JSON.stringify({ changes: some });
+    const headers = {
+      "idempotency-key": key,
+      "content-type": "application/json",
+      "content-digest": digestField(sha256Of(new TextEncoder().encode(body))),
+    };
+    const ask = { method: "POST", path: "/v1/changes", headers, body: async () => body, signal };
     return await connection.ask(ask, async (open) => {
       const { results } = await readJson<ChangesAnswer>(open, { results: "list" });
       return { endpoint: open.endpoint, answers: results.map((result) => resultOf(result, open.endpoint)) };

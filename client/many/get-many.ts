@@ -1,6 +1,7 @@
 import type { Connection, OpenAnswer } from "../connection.ts";
 import { NodesUnreachable } from "../errors.ts";
 import { sha256Of } from "../sha256.ts";
+import { sha256Keyword } from "../tar/digests.ts";
 import { TarReader } from "../tar/read.ts";
 import { inGroups, type Many, resultsOf } from "./in-groups.ts";
 import { type FailedFile, isUnknownRoute, orFailed } from "./results.ts";
@@ -94,7 +95,7 @@ function retrieveTogether(
       if (entry.sizeBytes > group.mostBytes) continue; // it was small when it was listed
       const bytes = await reader.whole();
       const sha256 = sha256Of(bytes);
-      if (entry.records.get("DEPOSITO.sha256") === sha256) files.push({ name: entry.name, bytes, sha256 });
+      if (entry.records.get(sha256Keyword) === sha256) files.push({ name: entry.name, bytes, sha256 });
     }
     return files;
   });

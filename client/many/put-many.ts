@@ -1,9 +1,8 @@
 import type { Connection } from "../connection.ts";
 import type { PutOptions } from "../deposit.ts";
-import { unexpectedAnswer } from "../errors.ts";
+import { DigestMismatch, unexpectedAnswer } from "../errors.ts";
 import { type FileTerms, termHeaders, termsOf } from "../file-terms.ts";
 import type { ArchiveEnd, DepositedLine } from "../many-wire.ts";
-import { sha256Of } from "../sha256.ts";
 import type { DepositAnswerJson } from "../wire.ts";
 import { archiveOf, type FileToPut, readSmall, type SmallFile } from "./archive-of.ts";
 import { changeFiles } from "./change-many.ts";
@@ -110,14 +109,14 @@ export class ManyPuts {
     this.#isAskedFirst &&= results.size > 0;
     const { signal } = this.#options;
     const sent = await untilDecided(this.#connection, left, signal, (some, key) => this.#send(some, key));
-    for (const [at, file] of left.entries()) if (sent[at] !== undefined) results.set(file, sent[at]);
+    for (const [at, file] of left.entries()) if (sent[at] !== undefined) results.set(file, confirmed(file, sent[at]));
   }
 
   /** What comes of the files whose bytes the cluster has. */
   async #known(files: readonly SmallFile[]): Promise<readonly (readonly [SmallFile, PutResult])[]> {
-    const changes = files.map(({ name, file, bytes }) => {
+    const changes = files.map(({ name, file, bytes, sha256 }) => {
       const { ifMatch, ifNoneMatch, ...said } = this.#withCommon(file);
-      const deposit = { ...termsOf(said), sha256: sha256Of(bytes), size: bytes.length };
+      const deposit = { ...termsOf(said), sha256, size: bytes.length };
       return { name, ifMatch, ifNoneMatch, deposit };
     });
     const answers = await changeFiles(this.#connection, changes, this.#options.signal);
@@ -146,4 +145,18 @@ export class ManyPuts {
       return { endpoint, answers: parsed.map((line) => resultOf(line as DepositedLine, endpoint)) };
     });
   }
+}
+
+/** Nodes of earlier releases ignore the digests in an archive, so their answer is compared too. */
+function confirmed({ name, sha256 }: SmallFile, result: PutResult): PutResult {
+  if ("error" in result) return { name, error: result.error };
+  if (result.name === name && result.sha256 === sha256) return result;
+  const error =
+    result.name === name
+      ? new DigestMismatch(`${name} was damaged on its way to the node; deposit it again`, {
+          expected: sha256,
+          actual: result.sha256,
+        })
+      : new Error(`the name ${name} was damaged on its way to the node, which stored ${result.name}; deposit it again`);
+  return { name, error };
 }

@@ -30,6 +30,8 @@ export const fields = {
   type: 156,
   magic: [257, 8],
   prefix: [345, 155],
+  /** GNU sparse files: not zero if a block with more of the map follows the header, or follows such a block. */
+  sparseContinues: { header: 482, map: 504 },
 } as const;
 
 /** The sum of all bytes, with spaces in the place of itself. */
@@ -39,6 +41,11 @@ export function checksumOf(block: Uint8Array): number {
   for (let place = 0; place < at; place++) sum += block[place] ?? 0;
   for (let place = at + length; place < blockBytes; place++) sum += block[place] ?? 0;
   return sum;
+}
+
+/** Whether a name and a size are those of a folder; S3 programs mark folders with such files. */
+export function isFolder({ name, sizeBytes }: Pick<TarHeader, "name" | "sizeBytes">): boolean {
+  return sizeBytes === 0 && name.endsWith("/");
 }
 
 /** How many zeros follow so many bytes. */

@@ -1,4 +1,4 @@
-import { fields, type TarHeader } from "./format.ts";
+import { fields, isFolder, type TarHeader } from "./format.ts";
 
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -24,13 +24,9 @@ const otherKinds: Readonly<Record<string, string>> = {
 };
 
 /** What an entry is that has not all bytes of a file; undefined for one that has. */
-export function kindOf(
-  type: string,
-  { name, sizeBytes, records }: Omit<TarHeader, "mode" | "modifiedMs">,
-): string | undefined {
-  if ([...records.keys()].some((keyword) => keyword.startsWith("GNU.sparse."))) return "a sparse file";
+export function kindOf(type: string, header: Pick<TarHeader, "name" | "sizeBytes">): string | undefined {
   const isFile = "07\0".includes(type);
-  if (isFile && name.endsWith("/") && sizeBytes === 0) return "a folder"; // as the oldest programs write it
+  if (isFile && isFolder(header)) return "a folder"; // as the oldest programs write it
   return isFile ? undefined : (otherKinds[type] ?? `an entry of the type ${JSON.stringify(type)}`);
 }
 
@@ -55,19 +51,6 @@ export function textOf(bytes: Uint8Array): TarText {
 export function endedByNul(bytes: Uint8Array): Uint8Array {
   const end = bytes.indexOf(0);
   return end === -1 ? bytes : bytes.subarray(0, end);
-}
-
-/** `<length> <keyword>=<value>\n`, where the length counts the whole record. */
-export function* recordsIn(bytes: Uint8Array): Generator<readonly [keyword: string, value: TarText]> {
-  for (let at = 0; at < bytes.length; ) {
-    const length = Number.parseInt(lenient.decode(bytes.subarray(at, at + 20)), 10);
-    const record = bytes.subarray(at, at + (length || bytes.length));
-    const keywordAt = record.indexOf(0x20) + 1;
-    const valueAt = record.indexOf(0x3d) + 1;
-    at += record.length;
-    if (keywordAt === 0 || valueAt === 0) return;
-    yield [lenient.decode(record.subarray(keywordAt, valueAt - 1)), textOf(record.subarray(valueAt, -1))];
-  }
 }
 
 /** Octal digits, or for what is larger a number in binary behind a first bit. */

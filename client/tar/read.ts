@@ -1,13 +1,11 @@
+import { TarError } from "./error.ts";
 import { blockBytes, checksumOf, fields, paddingOf, type TarHeader } from "./format.ts";
-import { endedByNul, kindOf, nameIn, numberOf, readNumber, recordsIn, type TarText, textOf } from "./read-header.ts";
+import { formatOf, signatureBytes } from "./other-formats.ts";
+import { PaxRecords } from "./pax-records.ts";
+import { endedByNul, kindOf, nameIn, numberOf, readNumber } from "./read-header.ts";
 
 /** Names and records are short; who sends more would have it kept in memory. */
 const mostExtraBytes = 1024 * 1024;
-
-/** This is no tar archive, or it ends in the middle. */
-export class TarError extends Error {
-  override readonly name = "TarError";
-}
 
 /** An entry, whose bytes are to be read before the next one. */
 export interface TarEntry extends TarHeader {
@@ -27,8 +25,10 @@ export class TarReader {
   /** Of the present entry, and the zeros behind them. */
   #leftBytes = 0;
   #paddingBytes = 0;
-  readonly #global = new Map<string, TarText>();
+  readonly #global = new PaxRecords();
   #globalBytes = 0;
+  /** The first bytes of the archive, until a header was valid; they tell what was sent instead of a tar archive. */
+  #signature: number[] | undefined = [];
 
   constructor(archive: AsyncIterable<Uint8Array>) {
     this.#chunks = archive[Symbol.asyncIterator]();
@@ -36,27 +36,26 @@ export class TarReader {
 
   /** The next entry; undefined at the end. What was not read of the former one is passed over. @throws {TarError} */
   async next(): Promise<TarEntry | undefined> {
-    const records = new Map(this.#global);
+    const records = new PaxRecords(this.#global);
     let extraBytes = this.#globalBytes;
     for (;;) {
       while ((await this.piece()) !== undefined);
       const block = await this.#take(blockBytes);
       if (block === undefined) throw new TarError("the archive has no end: the program that made it may have failed");
       if (block.every((byte) => byte === 0)) return await this.#passEnd();
-      if (readNumber(block, fields.checksum) !== checksumOf(block)) throw new TarError(noHeader(block));
+      if (readNumber(block, fields.checksum) !== checksumOf(block)) throw this.#otherFormat() ?? noHeader();
+      this.#signature = undefined;
       const type = String.fromCharCode(block[fields.type] ?? 0);
+      if (type === "S") await this.#skipSparseMap(block);
       this.#begin(readNumber(block, fields.size));
       if (!"xgLK".includes(type)) return this.#entryOf(block, type, records);
       extraBytes += this.#leftBytes;
       if (type === "g") this.#globalBytes += this.#leftBytes;
       if (extraBytes > mostExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
       const bytes = await this.whole();
-      if (type === "L") records.set("path", textOf(endedByNul(bytes)));
-      else if (type !== "K")
-        for (const [keyword, value] of recordsIn(bytes)) {
-          records.set(keyword, value);
-          if (type === "g") this.#global.set(keyword, value);
-        }
+      if (type === "L") records.set("path", endedByNul(bytes));
+      if (type === "x" || type === "g") records.read(bytes);
+      if (type === "g") this.#global.read(bytes);
     }
   }
 
@@ -89,22 +88,39 @@ export class TarReader {
     this.#paddingBytes = paddingOf(sizeBytes);
   }
 
-  #entryOf(block: Uint8Array, type: string, records: ReadonlyMap<string, TarText>): TarEntry {
-    const said = (keyword: string) => numberOf(records.get(keyword)?.text);
-    const name = records.get("path") ?? nameIn(block);
+  /** The header of a GNU sparse file lists four parts. Blocks with the others follow it, and its size does not count them. */
+  async #skipSparseMap(header: Uint8Array): Promise<void> {
+    for (let continues = header[fields.sparseContinues.header]; continues !== 0; ) {
+      const block = await this.#take(blockBytes);
+      if (block === undefined) throw cutOff();
+      continues = block[fields.sparseContinues.map];
+    }
+  }
+
+  #otherFormat(): TarError | undefined {
+    const format = formatOf(Uint8Array.from(this.#signature ?? []));
+    if (format === undefined) return undefined;
+    return new TarError(
+      `this is ${format} data: send a tar archive, uncompressed or compressed once with gzip or zstd`,
+    );
+  }
+
+  #entryOf(block: Uint8Array, type: string, records: PaxRecords): TarEntry {
+    const texts = records.texts();
+    const said = (keyword: string) => numberOf(texts.get(keyword));
+    const name = records.name ?? nameIn(block);
     const size = said("size");
     if (size !== undefined) this.#begin(size);
     // Links, devices and folders have no bytes, whatever size some programs say.
     if ("123456".includes(type)) this.#begin(0);
     const modifiedMs = Math.round(1000 * (said("mtime") ?? readNumber(block, fields.modified)));
-    const texts = new Map([...records].map(([keyword, { text }]) => [keyword, text]));
     const facts = { name: name.text, sizeBytes: this.#leftBytes, records: texts };
     return {
       ...facts,
       isUtf8: name.isUtf8,
       modifiedMs,
       mode: readNumber(block, fields.mode) & 0o7777,
-      otherKind: kindOf(type, facts),
+      otherKind: kindOf(records.isSparse ? "S" : type, facts),
     };
   }
 
@@ -116,7 +132,7 @@ export class TarReader {
       while (gathered < sizeBytes) {
         if (!(await this.#more())) {
           if (gathered === 0) return undefined;
-          throw cutOff();
+          throw this.#otherFormat() ?? cutOff();
         }
         parts.push(this.#chunk);
         gathered += this.#chunk.length;
@@ -151,6 +167,7 @@ export class TarReader {
       const { done, value } = await this.#chunks.next();
       if (done === true) return false;
       this.#chunk = value;
+      this.#signature?.push(...value.subarray(0, signatureBytes - this.#signature.length));
     } while (this.#chunk.length === 0);
     return true;
   }
@@ -168,9 +185,8 @@ export class TarReader {
 
 const nothing = new Uint8Array();
 
-function noHeader(block: Uint8Array): string {
-  if (block[0] === 0x1f && block[1] === 0x8b) return "this is compressed by gzip: send the tar archive itself";
-  return "this is no tar archive, or it was damaged: a header has another checksum";
+function noHeader(): TarError {
+  return new TarError("this is no tar archive, or it was damaged: a header has another checksum");
 }
 
 function cutOff(): TarError {

@@ -1,4 +1,6 @@
-import { blockBytes, fields, paddingOf, type TarHeader } from "./format.ts";
+import { sha256Of } from "../sha256.ts";
+import { recordsSha256Keyword, sha256Keyword } from "./digests.ts";
+import { blockBytes, fields, isFolder, paddingOf, type TarHeader } from "./format.ts";
 
 const encoder = new TextEncoder();
 /** What fits into the eleven octal digits of a header. */
@@ -7,7 +9,10 @@ const largestOctal = 8 ** 11 - 1;
 /** What an archive ends with. */
 export const tarEnd = new Uint8Array(2 * blockBytes);
 
-/** What comes before the bytes of a file; behind them follow `paddingOf` zeros. */
+/**
+ * What comes before the bytes of a file; behind them follow `paddingOf` zeros. If the records have a digest of the bytes,
+ * they get a digest of their own.
+ */
 export function tarHead(header: TarHeader): Uint8Array<ArrayBuffer> {
   const { name, sizeBytes, modifiedMs } = header;
   const records = new Map(header.records);
@@ -18,17 +23,23 @@ export function tarHead(header: TarHeader): Uint8Array<ArrayBuffer> {
   const seconds = Math.floor(modifiedMs / 1000);
   if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > largestOctal) records.set("mtime", secondsText(modifiedMs));
   const own = { ...header, name: isPlain ? name : plainName(name) };
-  if (records.size === 0) return writeBlock(new Uint8Array(blockBytes), 0, own, "0");
-  const text = encoder.encode([...records].map(([keyword, value]) => recordText(keyword, value)).join(""));
+  const type = isFolder(header) ? "5" : "0";
+  if (records.size === 0) return writeBlock(new Uint8Array(blockBytes), 0, own, type);
+  const lines = [...records].map(([keyword, value]) => recordText(keyword, value)).join("");
+  const digest = records.has(sha256Keyword) ? recordText(recordsSha256Keyword, sha256Of(encoder.encode(lines))) : "";
+  const text = encoder.encode(digest + lines);
   const all = new Uint8Array(blockBytes + text.length + paddingOf(text.length) + blockBytes);
   writeBlock(all, 0, { ...own, name: "PaxHeader", sizeBytes: text.length }, "x");
   all.set(text, blockBytes);
-  return writeBlock(all, all.length - blockBytes, own, "0");
+  return writeBlock(all, all.length - blockBytes, own, type);
 }
 
-/** For programs that do not know pax headers. */
+/** For programs that do not know pax headers. A shortened name must not begin with `/` or `../`. */
 function plainName(name: string): string {
-  return name.replaceAll(/[^ -~]/g, "_").slice(-fields.name[1]);
+  return name
+    .replaceAll(/[^ -~]/g, "_")
+    .slice(-fields.name[1])
+    .replace(/^\.{0,2}\//, "_");
 }
 
 function secondsText(ms: number): string {
@@ -50,7 +61,7 @@ function writeBlock(
   all: Uint8Array<ArrayBuffer>,
   start: number,
   { name, mode, sizeBytes, modifiedMs }: TarHeader,
-  type: "0" | "x",
+  type: "0" | "5" | "x",
 ): Uint8Array<ArrayBuffer> {
   let sum = 0x20 * fields.checksum[1];
   const put = (code: number, at: number) => {

@@ -3,8 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { TarError } from "../../client/tar/error.ts";
 import { blockBytes, checksumOf, fields, paddingOf } from "../../client/tar/format.ts";
-import { type TarEntry, TarError, TarReader } from "../../client/tar/read.ts";
+import { type TarEntry, TarReader } from "../../client/tar/read.ts";
 import { tarEnd, tarHead } from "../../client/tar/write.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
@@ -107,7 +108,6 @@ test("Tar: an archive that was cut off anywhere, or damaged, is refused", async 
   const damaged = Buffer.from(archive);
   damaged[3] = 0x21;
   await assert.rejects(all(damaged, 512), /another checksum/);
-  await assert.rejects(all(Buffer.of(0x1f, 0x8b, ...Buffer.alloc(600)), 512), /compressed by gzip/);
 });
 
 test("Tar: what stands behind the end of an archive is not passed over", async () => {

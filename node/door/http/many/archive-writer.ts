@@ -16,8 +16,8 @@ export interface ArchivedFacts {
 export interface ArchiveWriter {
   /** What comes before the bytes; `whole`: all of them, where they are at hand. */
   begin(facts: ArchivedFacts, whole?: Uint8Array): Uint8Array;
-  /** Notes the next bytes. */
-  pass(bytes: Uint8Array): void;
+  /** What is sent for the next bytes. */
+  pass(bytes: Uint8Array): Iterable<Uint8Array>;
   /** What comes behind them. */
   end(): Uint8Array;
   /** What comes behind the last file. */
@@ -32,7 +32,9 @@ export class TarWriter implements ArchiveWriter {
     return tarHead(facts);
   }
 
-  pass(): void {}
+  pass(bytes: Uint8Array): Iterable<Uint8Array> {
+    return [bytes];
+  }
 
   end(): Uint8Array {
     return tarEnd.subarray(0, paddingOf(this.#sizeBytes));

@@ -1,6 +1,8 @@
 import { termFields } from "../../../../client/file-terms.ts";
+import { recordPrefix, sha256Keyword } from "../../../../client/tar/digests.ts";
 import type { TarEntry } from "../../../../client/tar/read.ts";
 import { DepositoError } from "../../../base/errors.ts";
+import { parseSha256, type Sha256 } from "../../../base/ids.ts";
 import type { FileAttributes } from "../../../catalog/attributes.ts";
 import type { FileTerms } from "../../../catalog/file-terms.ts";
 import { type FileName, parseFileName } from "../../../catalog/names.ts";
@@ -17,12 +19,18 @@ export interface CommonTerms {
 
 export interface ArchivedFile {
   readonly name: FileName;
+  readonly declaredSha256: Sha256 | undefined;
   readonly terms: FileTerms;
   readonly preconditions: Preconditions;
 }
 
-/** The keyword of a record in the archive that says of one file what a header field says of a deposit. */
-export const recordPrefix = "DEPOSITO.";
+/** The records that an entry may have: the header fields of a deposit, and its digest. */
+const knownKeywords: ReadonlySet<string> = new Set([
+  ...[...Object.values(termFields), "If-Match", "If-None-Match", "If-Unmodified-Since"].map(
+    (field) => `${recordPrefix}${field}`,
+  ),
+  sha256Keyword,
+]);
 
 /** As other programs unpack it: below the present folder. */
 export function nameIn(entry: TarEntry, prefix: string): string {
@@ -36,6 +44,9 @@ export function fileIn(entry: TarEntry, { prefix, terms, preconditions }: Common
   if (!entry.isUtf8) throw new DepositoError("invalid-name", "the name is not UTF-8 in the archive: rename the file");
   const name = parseFileName(nameIn(entry, prefix));
   const { records } = entry;
+  const unknown = records.keys().find((keyword) => keyword.startsWith(recordPrefix) && !knownKeywords.has(keyword));
+  if (unknown !== undefined)
+    throw new DepositoError("invalid-header", `the pax record ${JSON.stringify(unknown)} is not supported: remove it`);
   const said = (field: string) => records.get(`${recordPrefix}${field}`);
   const own = termsInTexts(
     (term) => said(termFields[term]),
@@ -44,6 +55,7 @@ export function fileIn(entry: TarEntry, { prefix, terms, preconditions }: Common
   const { ifMatch = preconditions.ifMatch, ifNoneMatch = preconditions.ifNoneMatch } = conditionsIn(said);
   return {
     name,
+    declaredSha256: digestIn(entry),
     terms: {
       replicas: own.replicas ?? terms.replicas,
       contentType: own.contentType ?? terms.contentType,
@@ -51,6 +63,15 @@ export function fileIn(entry: TarEntry, { prefix, terms, preconditions }: Common
     },
     preconditions: { ifMatch, ifNoneMatch },
   };
+}
+
+/** @throws {DepositoError} `invalid-header` */
+function digestIn({ records }: TarEntry): Sha256 | undefined {
+  const text = records.get(sha256Keyword);
+  if (text === undefined) return undefined;
+  const sha256 = parseSha256(text.toLowerCase());
+  if (sha256 === undefined) throw new DepositoError("invalid-header", `${sha256Keyword} must be 64 hexadecimal digits`);
+  return sha256;
 }
 
 /** Those of the request, or of one entry. @throws {DepositoError} `invalid-header` */

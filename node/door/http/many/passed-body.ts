@@ -1,4 +1,5 @@
-import { TarError, type TarReader } from "../../../../client/tar/read.ts";
+import { TarError } from "../../../../client/tar/error.ts";
+import type { TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError } from "../../../base/errors.ts";
 
 /** The bytes of one file of an archive, as its deposit reads them; the next file follows only when it is done with these. */

@@ -1,3 +1,4 @@
+import { sha256Of } from "../../../../client/sha256.ts";
 import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
 import { askedOf } from "../../../depot/many/one-by-one.ts";
@@ -19,8 +20,9 @@ export const archiveBytes = (mostUnderWay + 1) * batchBytes;
 
 /** Where one file is refused so, all that follow would be, each after the same time. */
 const refusesAll: ReadonlySet<string> = new Set(["no-quorum", "unauthenticated"]);
-/** Refusals that depend on the state of the group: the file may be deposited when the archive is sent again. */
+/** Refusals that depend on the state of the cluster or the network: the file may be deposited when the archive is sent again. */
 const mayPass: ReadonlySet<ErrorCode> = new Set([
+  "digest-mismatch",
   "not-enough-space",
   "not-enough-nodes",
   "replicas-out-of-range",
@@ -113,14 +115,14 @@ export class ArchiveReceiver {
     const file = orRefused(() => fileIn(entry, this.#common));
     if ("refusal" in file) return this.#gather(name, file);
     if (entry.sizeBytes <= smallBytes && !this.#passed.has(name))
-      return this.#gather(name, { ...file, bytes: await this.#reader.whole() });
+      return this.#gather(name, withBytes(file, await this.#reader.whole()));
     this.#sendGathered();
     await this.#pass(name, file, entry.sizeBytes);
   }
 
   #gather(name: string, file: SmallDeposit | Refused): void {
     this.#gathered.set(name, file);
-    if ("bytes" in file) this.#gatheredBytes += file.bytes.length;
+    this.#gatheredBytes += "bytes" in file ? file.bytes.length : name.length;
     if (this.#gathered.size >= mostInBatch || this.#gatheredBytes >= batchBytes) this.#sendGathered();
   }
 
@@ -148,7 +150,6 @@ export class ArchiveReceiver {
       ...file,
       body,
       declaredBytes: sizeBytes,
-      declaredSha256: undefined,
       bodyAwaited: false,
       wantBody: () => undefined,
     });
@@ -188,6 +189,15 @@ export class ArchiveReceiver {
     yield received.slice(0, refusals.indexOf(refusal));
     throw refusal;
   }
+}
+
+/** Checks the digest of a small file; that of a larger one is checked by its deposit. */
+function withBytes({ declaredSha256, ...file }: ArchivedFile, bytes: Uint8Array): SmallDeposit | Refused {
+  const sha256 = declaredSha256 && sha256Of(bytes);
+  if (sha256 === declaredSha256) return { ...file, bytes };
+  return {
+    refusal: new DepositoError("digest-mismatch", `declared sha-256 ${declaredSha256}, but the file has ${sha256}`),
+  };
 }
 
 function afterRefused(code: ErrorCode): DepositoError {

@@ -1,3 +1,5 @@
+import { sha256Keyword } from "../../../../client/tar/digests.ts";
+import { isFolder } from "../../../../client/tar/format.ts";
 import { unlessAborted } from "../../../base/aborting.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { modifiedAtOf } from "../../../catalog/file-changes.ts";
@@ -9,6 +11,7 @@ import type { Exchange } from "../../exchange.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import { beginReply, disconnectIdle, securityHeaders } from "../../reply.ts";
 import type { ArchivedFacts, ArchiveWriter } from "./archive-writer.ts";
+import { entryName } from "./entry-names.ts";
 
 /** Files up to this size are read before their turn, so many at a time. */
 const smallBytes = 64 * 1024;
@@ -132,14 +135,10 @@ export class ArchiveSender {
       const range = { start: 0, end: facts.sizeBytes };
       for await (const chunk of retrieval.read(range, this.#gone.signal)) {
         await this.#exchange.pace.next();
-        writer.pass(chunk);
-        await this.#push(chunk);
+        for (const piece of writer.pass(chunk)) await this.#push(piece);
         await this.#flush(); // the next chunk may use the same memory
       }
-    } else {
-      writer.pass(whole);
-      await this.#push(whole);
-    }
+    } else for (const piece of writer.pass(whole)) await this.#push(piece);
     await this.#push(writer.end());
   }
 
@@ -148,12 +147,14 @@ export class ArchiveSender {
     const { sourceModifiedAt: own, sourceMode = usualMode } = attributes;
     // Of a time of this cluster the fraction is of no use, and would need a record of its own.
     const modifiedMs = own === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(own);
+    const { cut, isChecked } = this.#answer;
+    const { sizeBytes } = blob;
     return {
-      name: name.slice(this.#answer.cut),
-      sizeBytes: blob.sizeBytes,
+      name: isChecked ? name.slice(cut) : entryName(name.slice(cut), sizeBytes),
+      sizeBytes,
       modifiedMs,
-      mode: Number.parseInt(sourceMode, 8),
-      records: new Map(this.#answer.isChecked ? [["DEPOSITO.sha256", blob.sha256]] : []),
+      mode: modeOf(sourceMode, isFolder({ name, sizeBytes })),
+      records: new Map(isChecked ? [[sha256Keyword, blob.sha256]] : []),
     };
   }
 
@@ -188,6 +189,15 @@ export class ArchiveSender {
 
 /** Where an answer without a length ends, programs of HTTP/1.0 see its end. No tar header has this checksum, and no zip file this end. */
 const notTheEnd = Buffer.alloc(512, "This archive is not complete. ");
+
+/**
+ * Permissions only: any key that adds files can set `sourceMode`, and root would unpack a setuid bit as root's.
+ * A folder can be entered by everyone who may read it, and filled by its owner.
+ */
+function modeOf(sourceMode: string, isOfFolder: boolean): number {
+  const mode = Number.parseInt(sourceMode, 8) & 0o777;
+  return isOfFolder ? mode | 0o700 | ((mode & 0o044) >> 2) : mode;
+}
 
 function withName(error: unknown, name: FileName): unknown {
   if (!(error instanceof DepositoError)) return error;

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { archiveEnd, archiveInQuery, type DepositedLine, depositedLine } from "../../../../client/many-wire.ts";
-import { DepositoError } from "../../../base/errors.ts";
+import { forbidden } from "../../../depot/allowed.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import type { Standings } from "../../../depot/standing.ts";
 import type { ApiOptions } from "../../context.ts";
@@ -11,7 +11,7 @@ import { keyOf } from "../../headers/idempotency-key.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import type { WaitingLine } from "../../waiting-line.ts";
 import { repeatable } from "../descriptions.ts";
-import { refuseContentCoding } from "../json-body.ts";
+import { checkArchiveHeaders, plainArchive, tarMediaType } from "../many/archive-body.ts";
 import { conditionsIn } from "../many/archived-files.ts";
 import { askedOfMany } from "../many/asked-of-many.ts";
 import { LineAnswer, linesMediaType } from "../many/line-answer.ts";
@@ -20,8 +20,6 @@ import { problemIn, refusedFile } from "../many/refused-file.ts";
 import { recordJson } from "../record-json.ts";
 import type { Description, Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
-
-const tarMediaType = "application/x-tar";
 
 /** `POST /v1/archive`: deposits each file of a tar archive. */
 export function archiveInRoute(options: ApiOptions, metrics: HttpMetrics, long: WaitingLine): Route {
@@ -43,19 +41,25 @@ async function receive(
   grant: Grant,
 ): Promise<void> {
   const { request, response } = exchange;
+  if (!grant.may("add")) throw forbidden("only read");
   const { prefix } = readQuery(exchange, archiveInQuery);
-  refuseContentCoding(exchange);
-  if (!request.is([tarMediaType, "application/octet-stream"]))
-    throw new DepositoError("unsupported-media-type", `send a tar archive, as Content-Type: ${tarMediaType}`);
+  const digests = checkArchiveHeaders(exchange);
   const common = {
     prefix,
     terms: termsInFields(request.headers),
     preconditions: conditionsIn((field) => request.get(field)),
   };
   const asked = askedOfMany(exchange, grant);
-  await long.enter(grant.clientId, response, archiveBytes);
-  const body = fileBody(options, exchange);
-  const receiver = new ArchiveReceiver(options.depot, asked, { ...common, hasKey: keyOf(request) !== undefined }, body);
+  const body = fileBody(options, exchange, []);
+  const archive = plainArchive(exchange, body, digests, (more) =>
+    long.enter(grant.clientId, response, archiveBytes + more),
+  );
+  const receiver = new ArchiveReceiver(
+    options.depot,
+    asked,
+    { ...common, hasKey: keyOf(request) !== undefined },
+    archive,
+  );
   const answer = new LineAnswer(exchange, options.limits.downloadIdleMs);
   let files = 0;
   let refused = 0;
@@ -92,11 +96,13 @@ const describeIn: Description = {
     headers: z.object({
       ...termFieldsDescribed,
       "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
+      "Content-Digest": z.string().optional().meta({ description: "sha-256=:<base64>: of a body of up to 8 MiB" }),
       ...repeatable.shape,
     }),
     body: {
       required: true,
-      description: "The archive, not compressed. Folders are left out; links, devices and sparse files are refused",
+      description:
+        "The archive, plain or compressed with gzip or zstd. Folders are left out; links, devices and sparse files are refused",
       content: { [tarMediaType]: { schema: { type: "string", format: "binary" } } },
     },
   },
@@ -106,5 +112,12 @@ const describeIn: Description = {
       content: { [linesMediaType]: { schema: z.union([depositedLine, archiveEnd]) } },
     },
   },
-  problems: ["invalid-header", "invalid-body", "upload-timeout", "unsupported-media-type"],
+  problems: [
+    "invalid-header",
+    "invalid-body",
+    "digest-mismatch",
+    "forbidden",
+    "upload-timeout",
+    "unsupported-media-type",
+  ],
 };

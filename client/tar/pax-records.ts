@@ -1,0 +1,79 @@
+import { sha256Of } from "../sha256.ts";
+import { recordPrefix, recordsSha256Keyword } from "./digests.ts";
+import { TarError } from "./error.ts";
+import { type TarText, textOf } from "./read-header.ts";
+
+// Global records are copied for each entry, so these limits bound the work that 512 bytes of an archive can cause.
+const maxRecords = 64;
+const maxRecordsBytes = 16 * 1024;
+
+const sparsePrefix = "GNU.sparse.";
+const standardKeywords: ReadonlySet<string> = new Set(["path", "size", "mtime", "GNU.sparse.name"]);
+const decoder = new TextDecoder();
+
+/** The pax records of one entry, or the global ones. Records without a meaning here, such as extended attributes, are skipped. */
+export class PaxRecords {
+  readonly #values: Map<string, TarText>;
+  #sizeBytes: number;
+  #isSparse: boolean;
+
+  constructor(inherited?: PaxRecords) {
+    this.#values = new Map(inherited === undefined ? [] : inherited.#values);
+    this.#sizeBytes = inherited === undefined ? 0 : inherited.#sizeBytes;
+    this.#isSparse = inherited !== undefined && inherited.#isSparse;
+  }
+
+  get isSparse(): boolean {
+    return this.#isSparse;
+  }
+
+  /** GNU tar puts a made-up name into the `path` of a sparse file. */
+  get name(): TarText | undefined {
+    return this.#values.get("GNU.sparse.name") ?? this.#values.get("path");
+  }
+
+  texts(): ReadonlyMap<string, string> {
+    return new Map(Array.from(this.#values, ([keyword, { text }]) => [keyword, text]));
+  }
+
+  /** @throws {TarError} past the limits */
+  set(keyword: string, value: Uint8Array): void {
+    this.#sizeBytes += keyword.length + value.length;
+    if (this.#sizeBytes > maxRecordsBytes || this.#values.size >= maxRecords)
+      throw new TarError(`the name and metadata of an entry exceed 16 KiB or ${maxRecords} pax records`);
+    this.#values.set(keyword, textOf(value));
+  }
+
+  /** Adds the records of a pax header: `<length> <keyword>=<value>\n`, where the length counts the whole record. @throws {TarError} */
+  read(bytes: Uint8Array): void {
+    // Some programs count the padding into the header's size.
+    for (let at = 0; at < bytes.length && bytes[at] !== 0; ) {
+      const { keywordAt, valueAt, end } = recordAt(bytes, at);
+      const keyword = decoder.decode(bytes.subarray(keywordAt, valueAt - 1));
+      if (keyword.startsWith(sparsePrefix)) this.#isSparse = true;
+      if (keyword === recordsSha256Keyword) {
+        // Only the first record may be one, so that a header is hashed once.
+        if (at > 0 || decoder.decode(bytes.subarray(valueAt, end - 1)) !== sha256Of(bytes.subarray(end)))
+          throw damaged();
+      } else if (standardKeywords.has(keyword) || keyword.startsWith(recordPrefix))
+        this.set(keyword, bytes.subarray(valueAt, end - 1));
+      at = end;
+    }
+  }
+}
+
+/** @throws {TarError} for a malformed record, which may have been a name or a condition */
+function recordAt(bytes: Uint8Array, start: number): Readonly<Record<"keywordAt" | "valueAt" | "end", number>> {
+  let at = start;
+  let length = 0;
+  for (let byte = bytes[at] ?? 0; byte >= 0x30 && byte <= 0x39; byte = bytes[++at] ?? 0)
+    length = 10 * length + byte - 0x30;
+  const end = start + length;
+  const valueAt = bytes.indexOf(0x3d, at) + 1;
+  if (bytes[at] !== 0x20 || valueAt === 0 || valueAt >= end || bytes[end - 1] !== 0x0a) throw damaged();
+  return { keywordAt: at + 1, valueAt, end };
+}
+
+function damaged(): TarError {
+  return new TarError("the pax records of an entry are damaged: send the archive again");
+}
