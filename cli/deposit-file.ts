@@ -46,8 +46,9 @@ export async function deposit(
     name,
     source,
     sizeBytes,
+    sha256,
     identity,
-  }: Pick<SteadyFile, "source" | "identity"> & {
+  }: Pick<SteadyFile, "source" | "sha256" | "identity"> & {
     readonly name: string;
     readonly sizeBytes?: number;
   },
@@ -66,6 +67,7 @@ export async function deposit(
   const answer = await session.together().put(name, session.rate.source(source, session.signal), {
     ...others,
     size: sizeBytes,
+    sha256,
     signal: session.signal,
     paused: pausedUploads.take(name, identity),
     onBegun: identity === undefined ? undefined : (upload) => pausedUploads.keep(name, { ...upload, identity }),

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { type BigIntStats, fstatSync, statSync } from "node:fs";
 import { type FileHandle, open, readFile } from "node:fs/promises";
 import type { Readable } from "node:stream";
@@ -18,6 +19,7 @@ import { readSmallFile } from "./quick-calls.ts";
 //   which takes half a minute or more.
 //
 // So a file that was changed lately is read twice: bytes that were the same both times were there at the moment between.
+// A large file is always read twice, because its digest is sent before its bytes.
 
 /** Longer than a program rests in the middle of a write on a busy machine. */
 const settledMs = 250;
@@ -29,6 +31,8 @@ const attempts = 4;
 export interface SteadyFile {
   readonly source: Source;
   readonly sizeBytes: number;
+  /** In hex; left out for a file in memory, which the library hashes. */
+  readonly sha256?: string | undefined;
   /** Those that it had with these bytes. */
   readonly own: OwnFacts;
   /** Another file, or this one with other bytes, has another; left out where that is not certain, or the file is small. */
@@ -63,11 +67,8 @@ async function isReadAgain(path: string, bytes: Buffer, facts: BigIntStats, sign
 
 async function steadyStream(path: string, facts: BigIntStats, signal: AbortSignal): Promise<Omit<SteadyFile, "own">> {
   const sizeBytes = Number(facts.size);
-  let firstReading: number | undefined;
-  if (!isQuiet(facts)) {
-    firstReading = await withFile(path, (file) => checksumOf(file, sizeBytes, signal));
-    await untilSettled(facts, signal);
-  }
+  const first = await withFile(path, (file) => digestsOf(file, sizeBytes, signal));
+  await untilSettled(facts, signal);
   const source = async function* (): AsyncGenerator<Uint8Array> {
     const file = await open(path);
     try {
@@ -78,30 +79,36 @@ async function steadyStream(path: string, facts: BigIntStats, signal: AbortSigna
       }
       const now = await file.stat({ bigint: true });
       // A program can set a file's time back, but not that of its inode, which a new name or owner changes too.
-      const other =
-        firstReading ?? (now.ctimeNs === facts.ctimeNs ? checksum : await checksumOf(file, sizeBytes, signal));
-      if (!isUnchanged(facts, now) || other !== checksum) throw changedError(path);
+      const last = now.ctimeNs === facts.ctimeNs ? first : await digestsOf(file, sizeBytes, signal);
+      if (!isUnchanged(facts, now) || first.checksum !== checksum || last.checksum !== checksum)
+        throw changedError(path);
     } finally {
       await file.close();
     }
   };
   const { dev, ino, size, mtimeNs, ctimeNs } = facts;
   const identity = isQuiet(facts) ? [dev, ino, size, mtimeNs, ctimeNs].join(" ") : undefined;
-  return { source, sizeBytes, identity };
+  return { source, sizeBytes, sha256: first.sha256, identity };
 }
 
 function piecesOf(file: FileHandle, sizeBytes: number): AsyncIterable<Buffer> {
   return file.createReadStream({ highWaterMark: pieceBytes, start: 0, end: sizeBytes - 1, autoClose: false });
 }
 
-/** Tells readings of one file apart; much faster than a digest. */
-async function checksumOf(file: FileHandle, sizeBytes: number, signal: AbortSignal): Promise<number> {
+/** `checksum` tells readings of one file apart, much faster than a digest. */
+async function digestsOf(
+  file: FileHandle,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<{ readonly checksum: number; readonly sha256: string }> {
+  const hash = createHash("sha256");
   let checksum = 0;
   for await (const piece of piecesOf(file, sizeBytes)) {
     signal.throwIfAborted();
+    hash.update(piece);
     checksum = crc32(piece, checksum);
   }
-  return checksum;
+  return { checksum, sha256: hash.digest("hex") };
 }
 
 async function withFile<T>(path: string, act: (file: FileHandle) => Promise<T>): Promise<T> {

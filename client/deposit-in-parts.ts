@@ -38,6 +38,7 @@ export class DepositInParts {
   readonly #key = newRequestKey();
   /** Whether an upload was lost, perhaps after its file was deposited. */
   #isBegunAgain = false;
+  #declaredSha256: string | undefined;
 
   constructor(connection: Connection, name: string, source: SentSource, sizeBytes: number, options: PutOptions) {
     this.#connection = connection;
@@ -50,6 +51,7 @@ export class DepositInParts {
 
   /** @throws {DigestMismatch} and what `Connection.ask` does. */
   async run(): Promise<DepositAnswerJson> {
+    this.#declaredSha256 = await this.#source.declareSha256(this.#signal);
     try {
       return await this.#deposit();
     } catch (error) {
@@ -175,7 +177,8 @@ export class DepositInParts {
   }
 
   #termsText(): string {
-    return JSON.stringify({ ...this.#terms, size: this.#sizeBytes });
+    // An upload that began with one digest cannot end with another.
+    return JSON.stringify({ ...this.#terms, size: this.#sizeBytes, sha256: this.#declaredSha256 });
   }
 
   async #begin(): Promise<string> {

@@ -17,6 +17,11 @@ export interface PutOptions extends FileTerms {
   /** The size of a stream or a function, if known, so that a file that is too large is refused before it is sent. */
   readonly size?: number | undefined;
   /**
+   * The sha256 of a stream or a function, in hex, so that the node refuses damaged bytes. Without it, damage is reported
+   * only after the file was stored. For other sources the library computes it.
+   */
+  readonly sha256?: string | undefined;
+  /**
    * Whether to send in parts by the tus protocol, so that after a broken connection only the rest is sent again; the
    * node copies the file to the others once it is complete. Default: from 64 MiB on, for sources that can be opened
    * again and have a known size.
@@ -58,6 +63,7 @@ export async function depositWhole(
 ): Promise<DepositAnswerJson> {
   const { ifMatch, ifNoneMatch, waitSeconds } = options;
   const signal = source.signalWith(options.signal);
+  const sha256 = await source.declareSha256(signal);
   const ask: Ask = {
     method: "PUT",
     path: `/v1/files/${encodeName(name)}`,
@@ -66,7 +72,7 @@ export async function depositWhole(
       ...termHeaders(options),
       "if-match": ifMatch,
       "if-none-match": ifNoneMatch,
-      "repr-digest": source.sha256 === undefined ? undefined : digestField(source.sha256),
+      "repr-digest": sha256 && digestField(sha256),
     },
     body: (onMoved) => source.body(0, onMoved),
     waitSeconds,

@@ -1,5 +1,5 @@
 import { DigestMismatch } from "./errors.ts";
-import { hexOf, newSha256, sha256Of } from "./sha256.ts";
+import { givenSha256, hexOf, newSha256, sha256Of } from "./sha256.ts";
 import { openSource, type Source } from "./source.ts";
 import { SteadyPieces } from "./steady-pieces.ts";
 import type { StreamedBody } from "./transport/request.ts";
@@ -26,6 +26,7 @@ export class SentSource {
   readonly #source: ReturnType<typeof openSource>;
   readonly #onProgress: ((progress: Progress) => void) | undefined;
   readonly #failure = new AbortController();
+  #declaredSha256: string | undefined;
   #sha256: string | undefined;
   /** What was read of it when a node got its beginning. Only the rest of the same bytes may follow. */
   #begun: Beginning | undefined;
@@ -35,18 +36,38 @@ export class SentSource {
   constructor(
     name: string,
     source: Source,
-    options: { readonly size?: number | undefined; readonly onProgress?: ((progress: Progress) => void) | undefined },
+    options: {
+      readonly sha256?: string | undefined;
+      readonly size?: number | undefined;
+      readonly onProgress?: ((progress: Progress) => void) | undefined;
+    },
   ) {
     this.#name = name;
     this.#source = openSource(source, options.size);
     this.sizeBytes = this.#source.sizeBytes;
     this.#onProgress = options.onProgress;
-    if (this.#source.bytes !== undefined) this.#sha256 = sha256Of(this.#source.bytes);
+    const { bytes } = this.#source;
+    this.#declaredSha256 = givenSha256(options.sha256) ?? (bytes && sha256Of(bytes));
   }
 
-  /** In hex; undefined until every byte was read, except for sources in memory. */
+  /** In hex; undefined until every byte was read, unless it was declared. */
   get sha256(): string | undefined {
-    return this.#sha256;
+    return this.#declaredSha256 ?? this.#sha256;
+  }
+
+  /**
+   * The digest to send before the bytes, so that the node refuses damaged ones. A Blob is read once more for it. Undefined
+   * for a stream or a function without a given digest: a function may be costly, or have other bytes each time.
+   */
+  async declareSha256(signal: AbortSignal | undefined): Promise<string | undefined> {
+    if (this.#declaredSha256 !== undefined || this.#source.blob === undefined) return this.#declaredSha256;
+    const hash = newSha256();
+    for await (const piece of this.#source.open()) {
+      signal?.throwIfAborted();
+      hash.update(piece);
+    }
+    this.#declaredSha256 = hexOf(hash.digest());
+    return this.#declaredSha256;
   }
 
   /** Whether it can be sent from its beginning. */
@@ -106,7 +127,7 @@ export class SentSource {
 
   /** All of it has arrived as these bytes. @throws {DigestMismatch} when they are others. */
   confirm(sha256: string): void {
-    const expected = this.#sha256 ?? sha256;
+    const expected = this.sha256 ?? sha256;
     if (sha256 !== expected)
       throw new DigestMismatch(`${this.#name} was damaged on its way to the node; deposit it again`, {
         expected,

@@ -29,6 +29,12 @@ export function sha256Of(bytes: Uint8Array): string {
   return hexOf(hash.digest());
 }
 
+/** A caller's digest, as records have it. @throws {TypeError} */
+export function givenSha256(text: string | undefined): string | undefined {
+  if (text === undefined || /^[0-9a-f]{64}$/i.test(text)) return text?.toLowerCase();
+  throw new TypeError("sha256: must be 64 hexadecimal digits");
+}
+
 /** As records have it. */
 export function hexOf(digest: Uint8Array): string {
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");

@@ -1,14 +1,14 @@
 import type { PutOptions } from "../deposit.ts";
 import { type FileTerms, termFields, termNames } from "../file-terms.ts";
 import { checkName } from "../names.ts";
-import { sha256Of } from "../sha256.ts";
+import { givenSha256, sha256Of } from "../sha256.ts";
 import { openSource, type Source } from "../source.ts";
 import { recordPrefix, sha256Keyword } from "../tar/digests.ts";
 import { paddingOf, type TarHeader } from "../tar/format.ts";
 import { tarEnd, tarHead } from "../tar/write.ts";
 
 /** A file to deposit among others; what it does not say is said for all. */
-export interface FileToPut extends FileTerms, Pick<PutOptions, "ifMatch" | "ifNoneMatch"> {
+export interface FileToPut extends FileTerms, Pick<PutOptions, "ifMatch" | "ifNoneMatch" | "sha256"> {
   readonly name: string;
   readonly source: Source;
   /** The size of a stream or a function, if known: small ones travel together. */
@@ -35,7 +35,7 @@ export async function readSmall(file: FileToPut): Promise<SmallFile | undefined>
   // In an archive these would be other names, or folders.
   if (/^\/|\/$/.test(file.name) || sizeBytes > smallBytes || !isRepeatable) return undefined;
   const bytes = opened.bytes ?? (await readAll(opened.open(), sizeBytes));
-  return { name: file.name, file, bytes, sha256: sha256Of(bytes) };
+  return { name: file.name, file, bytes, sha256: givenSha256(file.sha256) ?? sha256Of(bytes) };
 }
 
 async function readAll(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {

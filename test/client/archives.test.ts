@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { closeSync, openSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { beforeEach, describe, test } from "node:test";
+import { describe, test as plainTest, type TestContext } from "node:test";
 import { constants, gzipSync, zstdCompressSync } from "node:zlib";
 import { DepositoClient } from "../../client/index.ts";
 import { blockBytes, checksumOf, fields, paddingOf } from "../../client/tar/format.ts";
@@ -12,13 +12,24 @@ import { HttpClient } from "../s3/support/http-client.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
-const endpoint = `http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`;
-const credentials = { clientId: cluster.client, secret: cluster.secret };
-const client = new DepositoClient({ endpoints: [endpoint], ...credentials });
-let folder = "";
-let number = 0;
-beforeEach(() => void (folder = `folder-${(number += 1)}/`));
+const folder = "folder/";
+let cluster: DepotCluster;
+let client: DepositoClient;
+let endpoint = "";
+
+/** A test with a cluster of its own. */
+function test(title: string, run: (t: TestContext) => Promise<void>): void {
+  void plainTest(title, async (t) => {
+    cluster = await DepotCluster.start({ nodes: 2 }, t);
+    endpoint = `http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`;
+    client = clientBy(fetch);
+    await run(t);
+  });
+}
+
+function clientBy(own: typeof fetch): DepositoClient {
+  return new DepositoClient({ endpoints: [endpoint], clientId: cluster.client, secret: cluster.secret, fetch: own });
+}
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -57,8 +68,7 @@ function globalHeader(records: Fields): Buffer {
 const archiveOf = (...entries: readonly Buffer[]) => Buffer.concat([...entries, tarEnd]);
 const digestOf = (bytes: Buffer) => ({ "content-digest": `sha-256=:${hash("sha256", bytes, "base64")}:` });
 const stored = (name: string) => cluster.retrieve(0, `${folder}${name}`);
-const lacks = (program: string) =>
-  spawnSync(program, ["--help"]).error !== undefined && `NOT RUN: there is no ${program} here`;
+const lacks = (program: string) => spawnSync(program, ["--help"]).error !== undefined;
 
 async function download(format: "tar" | "zip"): Promise<Buffer> {
   return Buffer.from(await new Response(await client.archive({ prefix: folder, format })).arrayBuffer());
@@ -113,7 +123,7 @@ describe("Batches of the library, with one byte changed in transit", () => {
       const answer = await fetch(url, init);
       return new Response(damaged(Buffer.from(await answer.arrayBuffer())), answer);
     };
-    return new DepositoClient({ endpoints: [endpoint], ...credentials, fetch: own });
+    return clientBy(own);
   }
 
   const put = (by: DepositoClient) => by.together().put(`${folder}é1`, "pay 1000", { description: "signed" });
@@ -149,6 +159,29 @@ describe("Batches of the library, with one byte changed in transit", () => {
       ["one", "three"],
     );
   });
+});
+
+describe("Large files of the library, with one byte changed in transit", () => {
+  const bytes = Buffer.alloc(400_000, "large");
+  const damaging: typeof fetch = async (url, init) => {
+    if (init?.method !== "PUT" && init?.method !== "PATCH") return await fetch(url, init);
+    const body = new Uint8Array(await new Response(init.body).arrayBuffer());
+    return await fetch(url, { ...init, body: body.fill(0, 1000, 1001) });
+  };
+  const sources = {
+    "a Blob": [new Blob([bytes]), {}],
+    "a function with sha256": [() => new Blob([bytes]).stream(), { size: bytes.length, sha256: hash("sha256", bytes) }],
+  } as const;
+
+  for (const [what, [source, options]] of Object.entries(sources))
+    for (const inParts of [false, true])
+      test(`${what} replaces no file, ${inParts ? "in parts" : "in one request"}`, async () => {
+        await client.put(`${folder}file`, "good");
+        await assert.rejects(clientBy(damaging).put(`${folder}file`, source, { ...options, inParts }), {
+          slug: "digest-mismatch",
+        });
+        assert.equal(String(await stored("file")), "good");
+      });
 });
 
 describe("Limits of archives", () => {
@@ -241,7 +274,8 @@ describe("Archives for other programs", () => {
     ["tar", "tar", "-xpf"],
     ["zip", "unzip", "-K"],
   ] as const)
-    test(`${program} unpacks folder markers as folders, and no setuid bit`, { skip: lacks(program) }, async (t) => {
+    test(`${program} unpacks folder markers as folders, and no setuid bit`, async (t) => {
+      if (lacks(program)) return t.skip(`NOT RUN: there is no ${program} here`);
       await client.put(`${folder}empty/`, "");
       await client.put(`${folder}private/`, "", { sourceMode: "0600" });
       await client.put(`${folder}tool`, "x", { sourceMode: "7755" });
@@ -275,7 +309,8 @@ describe("Archives for other programs", () => {
     );
   });
 
-  test("Java's ZipInputStream reads entries of every size", { skip: lacks("javac") }, async (t) => {
+  test("Java's ZipInputStream reads entries of every size", async (t) => {
+    if (lacks("javac")) return t.skip("NOT RUN: there is no javac here");
     const sizes = [0, 65_536, 65_537, 2 * 65_535, 2 * 65_535 + 1, 1_000_000];
     for (const [at, size] of sizes.entries()) await client.put(`${folder}${at}`, someBytes(size));
     const source = join(temporaryFolder(t), "Sizes.java");
