@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from "commander";
-import type { FileVersion, FolderRevertSums } from "../../client/index.ts";
+import { DepositoProblem, type FileVersion, type FolderRevertSums } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { canAsk, confirm } from "../confirm.ts";
 import { duration } from "../duration.ts";
@@ -97,7 +97,12 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const target = await targetOf(session, name);
   const { prefix } = target;
   const facts = { prefix, to: to.toISOString(), dryRun: options.dryRun === true };
-  const { plannedAt, ...plan } = await versions.revertFolder({ ...target, to, dryRun: true, signal });
+  const { plannedAt, ...plan } = await versions
+    .revertFolder({ ...target, to, dryRun: true, signal })
+    .catch((error: unknown) => {
+      if (target.exact !== true || !(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
+      throw new CommandError("failed", texts.noRevertOfFile, texts.noRevertOfFileHint(shellWord(name)));
+    });
   if (prefix !== "" && Object.values(plan).every((count) => count === 0)) throw noneUnder(session, prefix);
   const planned = linesOf(plan, to, { ...texts.reverts, ...texts.plannedReverts });
   if (facts.dryRun) return output.result({ ...facts, ...plan }, planned);

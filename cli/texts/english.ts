@@ -158,6 +158,8 @@ export const english = {
   wouldRevert: (name: string, version: string, replaced?: string) =>
     `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
   plannedReverts: { reverted: "files would be reverted", deleted: "later files would be deleted" },
+  noRevertOfFile: "this node is too old to revert one file to a time",
+  noRevertOfFileHint: (name: string) => `deposito history ${name} lists its versions, and --to takes one`,
   confirmRevert: "Revert, and delete the later files?",
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name: string) =>

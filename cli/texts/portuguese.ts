@@ -155,6 +155,8 @@ export const portuguese: Texts = {
   wouldRevert: (name, version, replaced) =>
     `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
   plannedReverts: { reverted: "arquivos seriam restaurados", deleted: "arquivos posteriores seriam apagados" },
+  noRevertOfFile: "este nó é antigo demais para restaurar um só arquivo a um momento",
+  noRevertOfFileHint: (name) => `deposito history ${name} lista as versões dele, e --to recebe uma`,
   confirmRevert: "Restaurar, e apagar os arquivos posteriores?",
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name) =>

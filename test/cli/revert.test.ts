@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoError } from "../../node/base/errors.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { Terminal } from "../support/terminal.ts";
@@ -95,4 +96,14 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
     terminal.enter(answer);
     assert.deepEqual([await terminal.exited, await contents()], [0, left]);
   }
+});
+
+test("revert: --as-of of a file names the way out where the node does not know it", async () => {
+  const { api, client, run } = await startWithVersions();
+  await client.put("a", "bytes");
+  const revertFolder = () => Promise.reject(new DepositoError("invalid-body", 'Unrecognized key: "exact"'));
+  api.depot.versions = { ...api.depot.versions, revertFolder };
+  const { code, stderr } = await run(["revert", "a", "--as-of", "1h"]);
+  assert.equal(code, 1);
+  assert.match(stderr, /too old .*\nhint: deposito history a /);
 });
