@@ -38,5 +38,6 @@ async function copyOne(session: Session, name: string, to: string, { new: isNew,
   const answer = await session.client().copy(name, to, { overwrite, replicas, signal });
   const { outcomes } = output.texts;
   const outcome = answer.outcome === "unchanged" ? "unchanged" : "copied";
-  output.result({ ...answer, from: name }, `${outcomes[outcome]}  ${name} → ${to}`);
+  const replaced = answer.outcome === "replaced" ? [`${outcomes.replaced}  ${to}`] : [];
+  output.result({ ...answer, from: name }, [`${outcomes[outcome]}  ${name} → ${to}`, ...replaced]);
 }

@@ -68,3 +68,9 @@ test("HTTP: a repeated copy gets its first answer, whatever became of the source
   assert.equal((await copy("private/a", "open/a", ofFolder)).status, 404);
   assert.equal((await copy("b", "private/b", ofFolder)).status, 404);
 });
+
+test("Command line: cp says when it replaced a file", async () => {
+  const { client, run } = await startPerson();
+  for (const name of ["a", "b"]) await client.put(name, name);
+  assert.equal((await run(["cp", "a", "b"])).stdout, "copied  a → b\nreplaced  b\n");
+});

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { Command, CommanderError } from "commander";
 import { faultsOfRules, oneFile, withOptionRules } from "../../cli/option-rules.ts";
 import { withWait } from "../../cli/options.ts";
+import { createProgram } from "../../cli/program.ts";
 
 /** `ran`, or the exit code and the message of the refusal. */
 function outcomeOf(line: string): string {
@@ -48,4 +49,10 @@ test("Option rules: --wait-limit waits without --wait, and its default does not"
   const optionsOf = (...args: string[]) => withWait(new Command(), "").parse(args, { from: "user" }).opts();
   assert.deepEqual(optionsOf("--wait-limit", "5"), { wait: true, waitLimit: 5 });
   assert.deepEqual(optionsOf(), { waitLimit: 3600 });
+});
+
+test("Option rules: every option of every command has one", async () => {
+  const faultsBelow = (command: Command): readonly string[] =>
+    [...faultsOfRules(command), ...command.commands.flatMap(faultsBelow)].map((fault) => `${command.name()} ${fault}`);
+  assert.deepEqual(faultsBelow(await createProgram()), []);
 });
