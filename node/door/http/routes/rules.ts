@@ -63,7 +63,8 @@ export function rulesRoutes({ depot, config }: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const { dryRun } = readQuery(exchange, editQuery);
         const { folder, ...edit } = await readJson(exchange, rulesEdit, config.limits);
-        if (folder !== "") parseFileName(folder);
+        // Any other prefix must have a rule already, from a lifecycle configuration, and need not be a valid name.
+        if (folder.endsWith("/")) parseFileName(folder);
         if (!/^$|\/$/.test(folder) && (await depot.rules.list(grant)).every((each) => each.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
         const change = changeOf(edit);
