@@ -49,7 +49,7 @@ test("Scripts: .ci/run ends what hangs, and begins nothing more once its time is
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o700 });
   for (const name of [".ci", "bin"]) mkdirSync(join(folder, name));
   write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8").replace(/^limit=\d+$/m, "limit=2"));
-  write(".ci/chromium", "#!/bin/sh\nexit 1\n");
+  for (const name of [".ci/chromium", ".ci/programs"]) write(name, "#!/bin/sh\nexit 1\n");
   write("bin/node", "#!/bin/sh\n");
   write("bin/npm", '#!/bin/sh\nif [ "$*" = "test --silent" ]; then exec sleep 600; fi\n');
   const environment = { ...process.env, PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
@@ -60,5 +60,25 @@ test("Scripts: .ci/run ends what hangs, and begins nothing more once its time is
   assert.ok(
     others.every((line) => line.includes(" was not begun: ")),
     stdout,
+  );
+});
+
+test("Scripts: .ci/run gives the tests its programs, passes without the others, and lists what could not run", {
+  skip: process.platform === "linux" ? false : "NOT RUN: it needs the timeout of Linux",
+}, (t) => {
+  const folder = temporaryFolder(t);
+  const write = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o700 });
+  for (const name of [".ci", "bin"]) mkdirSync(join(folder, name));
+  write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8"));
+  write(".ci/chromium", "#!/bin/sh\nexit 1\n");
+  write(".ci/programs", '#!/bin/sh\nln -s /bin/true "$1/provided"\nexit 1\n');
+  write("bin/node", "#!/bin/sh\n");
+  write("bin/npm", '#!/bin/sh\nprovided && echo "  ﹣ a backup (0.5ms) # NOT RUN: there is no rclone"\n');
+  const environment = { ...process.env, PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
+  const { status, stdout } = spawnSync(join(folder, ".ci/run"), { encoding: "utf8", env: environment });
+  assert.equal(status, 0, stdout);
+  assert.match(
+    stdout,
+    /Could not run here\na backup # NOT RUN: there is no rclone\nconsole # NOT RUN: .*\n\nAll passed/,
   );
 });
