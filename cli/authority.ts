@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readPemFile } from "../node/settings-file.ts";
 import { CommandError } from "./command-error.ts";
 import type { Texts } from "./texts/texts.ts";
 
@@ -12,7 +12,7 @@ export function namedAuthority(
   const path = option ?? environment["DEPOSITO_CA"]?.trim();
   if (!path) return undefined;
   try {
-    const found = certificatesIn(readFileSync(path, "latin1"));
+    const found = certificatesIn(readPemFile(path));
     if (found.length > 0) return found.join("\n");
   } catch (error) {
     throw new CommandError("usage", texts.badAuthority(path, (error as Error).message));

@@ -2,6 +2,7 @@ import type { Server } from "node:tls";
 import { type Clock, repeatedly } from "./base/clock.ts";
 import { hasCode } from "./base/errors.ts";
 import type { Logger } from "./base/logger.ts";
+import { type Metrics, meterOf } from "./base/metrics.ts";
 import {
   type Certificate,
   type CertificateFiles,
@@ -14,7 +15,30 @@ import {
 /** Two small files are read again and compared: so it does not matter whether they are renamed, linked or written over. */
 const lookEveryMs = 5000;
 const dayMs = 86_400_000;
-const warnBeforeMs = 14 * dayMs;
+
+/**
+ * ACME clients renew with a third or half of the lifetime left, so a quarter means that renewal has failed.
+ * The alert DepositoCertificateEnds has the same threshold.
+ */
+function warnBeforeMs({ lifetimeMs }: Certificate): number {
+  return Math.min(14 * dayMs, Math.max(0, lifetimeMs / 4));
+}
+
+/** Registers the metrics of the certificate; they have no samples without TLS. */
+export function showCertificate(metrics: Metrics, watch: CertificateWatch | undefined): void {
+  const show = (name: string, help: string, msOf: (certificate: Certificate) => number): void =>
+    meterOf(metrics).showEach(name, help, [], () => (watch === undefined ? [] : [[{}, msOf(watch.current) / 1000]]));
+  show(
+    "deposito_tls_certificate_ends_seconds",
+    "When the certificate of this node's ports ends, in seconds since 1970",
+    ({ endsAt }) => endsAt.getTime(),
+  );
+  show(
+    "deposito_tls_certificate_lifetime_seconds",
+    "How long that certificate is valid in all",
+    ({ lifetimeMs }) => lifetimeMs,
+  );
+}
 
 export interface CertificateWatchOptions {
   readonly files: CertificateFiles;
@@ -87,7 +111,7 @@ export class CertificateWatch {
     const { clock, logger, files } = this.#options;
     const leftMs = this.#current.endsAt.getTime() - clock.wallMs();
     const nowMs = clock.monotonicMs();
-    if (leftMs > warnBeforeMs || nowMs - this.#warnedMs < dayMs) return;
+    if (leftMs > warnBeforeMs(this.#current) || nowMs - this.#warnedMs < dayMs) return;
     this.#warnedMs = nowMs;
     const ends = this.#current.endsAt.toISOString();
     if (leftMs > 0) logger.warn(`the certificate in ${files.certificate} ends at ${ends}: renew it`);

@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { DepositoError } from "./base/errors.ts";
-import { readSettingsBytes } from "./settings-file.ts";
+import { readPemFile } from "./settings-file.ts";
 
 /** The paths of PEM files: a certificate with its chain, and its key. */
 export interface CertificateFiles {
@@ -19,6 +19,7 @@ export interface CertificatePair {
 export interface Certificate extends CertificatePair {
   /** Clients refuse it from then on. */
   readonly endsAt: Date;
+  readonly lifetimeMs: number;
 }
 
 /** @throws {DepositoError} `config-invalid`: why no server could use the two files. */
@@ -28,7 +29,7 @@ export function readCertificate(files: CertificateFiles): Certificate {
 
 /** @throws {DepositoError} `config-invalid` */
 export function readPair({ certificate, key }: CertificateFiles): CertificatePair {
-  return { cert: readSettingsBytes(certificate).toString("latin1"), key: readSettingsBytes(key).toString("latin1") };
+  return { cert: readPemFile(certificate), key: readPemFile(key) };
 }
 
 /** @throws {DepositoError} `config-invalid` */
@@ -48,7 +49,7 @@ export function checkPair({ cert, key }: CertificatePair, files: CertificateFile
   } catch (error) {
     throw invalid(`${files.certificate} is of no use: ${(error as Error).message}`, error);
   }
-  return { cert, key, endsAt: own.validToDate };
+  return { cert, key, endsAt: own.validToDate, lifetimeMs: own.validToDate.getTime() - own.validFromDate.getTime() };
 }
 
 const certificateBlocks = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*-----END [^-]*-----/g;

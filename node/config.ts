@@ -77,7 +77,7 @@ const schema = z.strictObject({
   auditLog: z.string().min(1).optional(),
   /** PEM files, for all ports that clients use; left out: these speak HTTP without TLS. */
   tls: z.strictObject({ certificate: z.string().min(1), key: z.string().min(1) }).optional(),
-  /** Proxies whose `X-Forwarded-For` is believed. */
+  /** Proxies whose `X-Forwarded-` fields are believed. */
   trustedProxies: z.array(proxy).default([]),
   s3: z
     .strictObject({
@@ -190,7 +190,7 @@ export function readConfig(
  * counts too, because a node that listens on loopback may be behind a proxy. Host names other than `localhost` are not
  * resolved, and count as reachable.
  */
-export function openRegistrationWarning(
+function openRegistrationWarning(
   { registration }: Pick<Config, "registration">,
   { api }: Pick<NodeConfig, "api">,
 ): string | undefined {

@@ -11,11 +11,10 @@ import { aborted } from "./base/aborting.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
-import { type Metrics, meterOf } from "./base/metrics.ts";
 import { begin, identityOf, selfOf } from "./begin.ts";
 import { readMeta } from "./catalog/apply.ts";
 import { readLevel } from "./catalog/tables.ts";
-import { CertificateWatch } from "./certificate-watch.ts";
+import { CertificateWatch, showCertificate } from "./certificate-watch.ts";
 import { startWarnings } from "./config.ts";
 import { BackupSource } from "./consensus/backup-source.ts";
 import type { Successor } from "./consensus/catalog-fetch.ts";
@@ -189,13 +188,6 @@ async function openWaitingRoom(context: NodeContext): Promise<Closing> {
   const close = await answerAll(context, () => late.firstCatalog?.reasons ?? [late.waitsFor ?? "the node is starting"]);
   resources.defer(() => close(0));
   return close;
-}
-
-function showCertificate(metrics: Metrics, certificate: CertificateWatch | undefined): void {
-  const name = "deposito_tls_certificate_ends_seconds";
-  meterOf(metrics).showEach(name, "When the certificate of this node's ports ends, in seconds since 1970", [], () =>
-    certificate === undefined ? [] : [[{}, certificate.current.endsAt.getTime() / 1000]],
-  );
 }
 
 /** Answers every client and operator with the reasons why the node does not serve. */

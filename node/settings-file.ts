@@ -27,6 +27,15 @@ export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
 /** A `#` within a word: a comment to Node, and a part of the value to shells and systemd, so that two nodes would have two secrets. */
 const cutOff = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
 
+/**
+ * Reads a PEM file, without byte-order marks: files that were joined into a chain may each have one. Text between the
+ * blocks may be in any encoding. @throws {DepositoError} `config-invalid`
+ */
+export function readPemFile(path: string): string {
+  const bytes = readSettingsBytes(path);
+  return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll("\ufeff", "");
+}
+
 /** @throws {DepositoError} `config-invalid` */
 export function readSettingsBytes(path: string): Buffer {
   try {

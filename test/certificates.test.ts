@@ -8,10 +8,12 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, describe, type TestContext, test } from "node:test";
 import type { TLSSocket } from "node:tls";
+import { namedAuthority } from "../cli/authority.ts";
+import { english } from "../cli/texts/english.ts";
 import { parseNodeId } from "../node/base/ids.ts";
 import { createMetrics } from "../node/base/metrics.ts";
 import { type CertificateFiles, readCertificate } from "../node/certificate.ts";
-import { CertificateWatch } from "../node/certificate-watch.ts";
+import { CertificateWatch, showCertificate } from "../node/certificate-watch.ts";
 import { defaultApiLimits } from "../node/door/context.ts";
 import { systemNetwork } from "../node/network.ts";
 import { lacksOpenssl, TestAuthority } from "./support/certificates.ts";
@@ -151,12 +153,38 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     assert.notEqual(certificate.current.cert, before.cert);
   });
 
-  test("from 14 days before its end the log says so, once a day", async (t) => {
-    const { said, clock } = await serving(t, issue(10));
-    assert.equal(said.length, 1);
-    assert.match(said[0] ?? "", /fullchain\.pem ends at .*: renew it/);
-    clock.advance(3_600_000);
-    assert.equal(said.length, 1);
+  for (const [days, quietDays, lateDays] of [
+    [90, 75, 77],
+    [6, 4, 5],
+  ] as const)
+    test(`the log warns of a certificate of ${days} days after ${lateDays}, not after ${quietDays}, and once a day`, async (t) => {
+      const { said, clock, certificate } = await serving(t, issue(days));
+      const lookAfter = (passedDays: number): number => {
+        clock.wallMs = () => Date.now() + passedDays * 86_400_000;
+        certificate.look();
+        return said.length;
+      };
+      assert.deepEqual([quietDays, lateDays, lateDays].map(lookAfter), [0, 1, 1]);
+      assert.match(said[0] ?? "", /fullchain\.pem ends at .*: renew it/);
+      const metrics = createMetrics();
+      showCertificate(metrics, certificate);
+      assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
+    });
+
+  test("PEM files are read as Windows saves them: with byte-order marks, or in UTF-16", async (t) => {
+    const encodings: readonly ((text: string) => Buffer)[] = [
+      (pem) => Buffer.from(pem.replaceAll("-----BEGIN", "\ufeff-----BEGIN")),
+      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le"),
+      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le").swap16(),
+      (pem) => Buffer.from(`friendlyName: Zürich\r\n${pem}`, "latin1"),
+    ];
+    for (const encode of encodings) {
+      const files = issue();
+      for (const path of [files.certificate, files.key])
+        writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
+      assert.match(await (await serving(t, files)).ask(), /^[0-9A-F]+$/);
+      assert.equal(namedAuthority(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
+    }
   });
 
   test("an expired certificate, and one for other names, are refused by clients with the cause", async (t) => {

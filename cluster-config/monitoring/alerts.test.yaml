@@ -61,8 +61,53 @@ tests:
       - eval_time: 30m
         alertname: DepositoNoMajority
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { severity: critical, job: depot }
             exp_annotations: *leaderless
+  - name: clusters that are all down, or were never up, alert beside one that runs; other jobs do not
+    interval: 1m
+    input_series:
+      - { series: 'deposito_raft_is_leader{job="live", instance="a"}', values: "1x60" }
+      - { series: 'deposito_raft_is_leader{job="dead", instance="b"}', values: "1x10 stale" }
+      - { series: 'up{job="deposito-new", instance="c"}', values: "0x60" }
+      - { series: 'up{job="printer", instance="d"}', values: "0x60" }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: DepositoNoMajority
+        exp_alerts:
+          - { exp_labels: { severity: critical, job: dead }, exp_annotations: *leaderless }
+          - { exp_labels: { severity: critical, job: deposito-new }, exp_annotations: *leaderless }
+  - name: no cluster is scraped at all
+    interval: 1m
+    input_series:
+      - { series: 'up{job="printer", instance="d"}', values: "1x10" }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: DepositoNoMajority
+        exp_alerts: [{ exp_labels: { severity: critical }, exp_annotations: *leaderless }]
+  - name: steps of the rounding on disks that fill slowly are no trend
+    interval: 5m
+    input_series:
+      - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "110x700 100x200" }
+      - { series: 'deposito_disk_free_bytes{job="depot", instance="n2", folder="data"}', values: "120x50 110x650 100x200" }
+      - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "250x900" }
+      - { series: 'deposito_disk_total_bytes{job="depot", instance="n2", folder="data"}', values: "250x900" }
+    alert_rule_test:
+      - { eval_time: 7h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
+      - { eval_time: 70h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
+  - name: a certificate of 160 hours alerts in its last 40
+    interval: 1m
+    input_series:
+      - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "151200x300" }
+      - { series: 'deposito_tls_certificate_lifetime_seconds{job="depot", instance="n1"}', values: "576000x300" }
+    alert_rule_test:
+      - { eval_time: 2h, alertname: DepositoCertificateEnds, exp_alerts: [] }
+      - eval_time: 4h
+        alertname: DepositoCertificateEnds
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, instance: n1 }
+            exp_annotations:
+              summary: The certificate of n1 ends in 1d 14h 0m 0s.
+              description: Put a renewed one in its place; the node reads it again by itself.
   - name: a node is away, and files have one replica left
     interval: 1m
     input_series:
@@ -109,7 +154,7 @@ tests:
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="blobs"}', values: "1000x200" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="segments"}', values: "1000x200" }
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n2", folder="data"}', values: "900x200" }
-      - { series: 'deposito_disk_free_bytes{job="depot", instance="n2", folder="blobs"}', values: "80-0.03x200" }
+      - { series: 'deposito_disk_free_bytes{job="depot", instance="n2", folder="blobs"}', values: "80-0.1x200" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n2", folder="data"}', values: "1000x200" }
       - { series: 'deposito_disk_total_bytes{job="depot", instance="n2", folder="blobs"}', values: "1000x200" }
     alert_rule_test:
@@ -127,14 +172,14 @@ tests:
   - name: a disk fills by a tenth each day, syncs take a fifth of a second, a certificate has a week, and the audit log has no room
     interval: 1m
     input_series:
-      - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "600-0.07x200" }
-      - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "1000x200" }
+      - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "600-0.07x1100" }
+      - { series: 'deposito_disk_total_bytes{job="depot", instance="n1", folder="data"}', values: "1000x1100" }
       - { series: 'deposito_log_sync_seconds_sum{job="depot", instance="n1"}', values: "0+12x200" }
       - { series: 'deposito_log_sync_seconds_count{job="depot", instance="n1"}', values: "0+60x200" }
       - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "700000x200" }
       - { series: 'deposito_audit_lines_total{job="depot", instance="n1", result="lost"}', values: "0+1x200" }
     alert_rule_test:
-      - eval_time: 3h
+      - eval_time: 18h
         alertname: DepositoDiskFullInAWeek
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }

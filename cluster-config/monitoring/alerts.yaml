@@ -3,7 +3,13 @@ groups:
   - name: deposito
     rules:
       - alert: DepositoNoMajority
-        expr: sum by (job) (deposito_raft_is_leader) == 0 or absent(deposito_raft_is_leader)
+        # A cluster whose nodes are all down has no metrics. Its job is known by its name, or by the metrics of the last week.
+        expr: >
+          (
+            group by (job) (up{job=~"deposito.*"} or last_over_time(deposito_raft_is_leader[7d]))
+            unless on (job) deposito_raft_is_leader == 1
+          )
+          or (absent_over_time(deposito_raft_is_leader[7d]) unless on () up{job=~"deposito.*"})
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -38,8 +44,12 @@ groups:
           summary: "Node {{ $labels.node }} takes no more bytes."
           description: Its disk has less room than limits.minFreeBytes. Make room, or add a node.
       - alert: DepositoDiskFullInAWeek
+        # Without the admin token, bytes are rounded to two digits. One step of that is less than a tenth, and is no trend.
         expr: >
-          min by (job, instance) (predict_linear(deposito_disk_free_bytes[1d], 7 * 86400) / deposito_disk_total_bytes) < 0.02
+          min by (job, instance) (
+            predict_linear(deposito_disk_free_bytes[3d], 7 * 86400) / deposito_disk_total_bytes
+            and deposito_disk_free_bytes < 0.9 * max_over_time(deposito_disk_free_bytes[3d])
+          ) < 0.02
           or min by (job, instance) (deposito_disk_free_bytes / deposito_disk_total_bytes) < 0.05
         for: 1h
         labels: { severity: warning }
@@ -61,7 +71,10 @@ groups:
           summary: "{{ $labels.instance }} cannot write its audit log."
           description: The node's log says why. What happened meanwhile is missing there.
       - alert: DepositoCertificateEnds
-        expr: deposito_tls_certificate_ends_seconds - time() < 14 * 86400
+        # In the last quarter of its lifetime, and at most 14 days before it expires.
+        expr: >
+          deposito_tls_certificate_ends_seconds - time() < 14 * 86400
+          unless deposito_tls_certificate_ends_seconds - time() > deposito_tls_certificate_lifetime_seconds / 4
         for: 1h
         labels: { severity: warning }
         annotations:
