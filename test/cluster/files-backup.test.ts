@@ -1,6 +1,6 @@
 /** Follows "Back up the files" of `docs/operations.md`: its commands are run as they stand there. */
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,8 @@ import { type Cluster, startCluster } from "../support/cluster.ts";
 import { hangsMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { metricValue } from "../support/metric-value.ts";
-import { runDeposito } from "../support/run-deposito.ts";
+import { bundled } from "../support/node-bundle.ts";
+import { environmentOf as commandEnvironment, runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const run = promisify(execFile);
@@ -45,11 +46,8 @@ interface Group {
 }
 
 test("Backup: rclone copies what changed to a second group, and from there a third one gets every file", async (t) => {
-  const isThere = await run("rclone", ["version"]).then(
-    () => true,
-    () => false,
-  );
-  if (!isThere) return t.skip("NOT RUN: there is no rclone here");
+  for (const program of ["rclone", "jq"])
+    if (spawnSync(program, ["--version"]).status !== 0) return t.skip(`NOT RUN: there is no ${program} here`);
   const live = await startGroup(t, 3);
   const backup = await startGroup(t, 1);
   const folder = temporaryFolder(t);
@@ -101,6 +99,18 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   await Promise.all(live.cluster.members.map((member) => member.kill()));
   for (const { dataDir } of live.cluster.members) rmSync(dataDir, { recursive: true });
   const fresh = await startGroup(t, 1);
+  const restoreFiles = async (): Promise<void> => {
+    const deposito = `deposito() { '${process.execPath}' '${bundled("main")}' "$@"; }`;
+    const env = {
+      ...environmentOf({ live, backup }),
+      ...commandEnvironment([live.cluster.node("n1").api], live.client.credentials),
+    };
+    await run("sh", ["-e", "-c", `${deposito}\n${commandsThatBegin("deposito ls")}`], {
+      cwd: folder,
+      env,
+      timeout: 5 * hangsMs,
+    });
+  };
   await t.test("the drill brings every byte, name and type into a fresh group", async () => {
     const env = environmentOf({ drill: fresh, backup });
     await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
@@ -114,13 +124,22 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     for (const { id } of live.cluster.members) await operate(live, "restore", id, "--from", metadata);
     for (const member of live.cluster.members) member.start();
     await live.cluster.waitReady();
-    await shell(live, ["-c", commandsThatBegin("rclone copy --metadata --fast-list --ignore-times")]);
+    await restoreFiles();
     assert.deepEqual(await filesOf(live), safe);
     assert.deepEqual(await countsOf(live), counts);
     await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
       env: environmentOf({ live, backup }),
       timeout: 5 * hangsMs,
     });
+  });
+
+  await t.test("the restore adds a missing file, and leaves one that is newer than the backup", async () => {
+    const [newer = "", missing = ""] = names;
+    await live.client.deposit("n1", newer, "written after the backup");
+    const expected = await filesOf(live);
+    await live.client.remove("n1", missing);
+    await restoreFiles();
+    assert.deepEqual(await filesOf(live), expected);
   });
 
   await t.test("a source that has lost its files does not empty the backup", async () => {
