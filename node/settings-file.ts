@@ -37,7 +37,7 @@ export function readPemFile(path: string): string {
 }
 
 /** @throws {DepositoError} `config-invalid` */
-export function readSettingsBytes(path: string): Buffer {
+function readSettingsBytes(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {

@@ -14,7 +14,7 @@ import { DepositoError } from "../../node/base/errors.ts";
 import type { Logger } from "../../node/base/logger.ts";
 import { readMeta } from "../../node/catalog/apply.ts";
 import type { NodeConfig } from "../../node/config.ts";
-import { readSettingsBytes } from "../../node/settings-file.ts";
+import { readPemFile } from "../../node/settings-file.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { inPresentFormat } from "../../node/storage/format-change.ts";
 import { giveToOwner } from "../../node/storage/system/directory-owner.ts";
@@ -58,7 +58,7 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
 async function* fromNode({ own, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
   const url = `${apiUrl(own, certificate !== undefined)}/v1/cluster/backup`;
   // Whoever issued the certificate need not be known here.
-  const connect = certificate && { ca: ca ?? readSettingsBytes(certificate), allowPartialTrustChain: true };
+  const connect = certificate && { ca: ca ?? readPemFile(certificate), allowPartialTrustChain: true };
   const dispatcher = new Agent(connect ? { connect } : {});
   const headers = { authorization: `Bearer ${adminToken}` };
   try {

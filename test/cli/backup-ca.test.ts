@@ -39,5 +39,7 @@ test("backup: it reaches a node with another certificate than this machine's, gi
   assert.match((await backUp(tls, ["--ca", theirs.caFile])).stdout, /read back and whole/);
   assert.match((await backUp(tls, [], { DEPOSITO_CA: theirs.caFile })).stdout, /read back and whole/);
   assert.match((await backUp({ certificate, key }, [], { DEPOSITO_CA: ours.caFile })).stdout, /read back and whole/);
+  writeFileSync(certificate, `\ufeff${readFileSync(certificate, "utf8")}`, "utf16le");
+  assert.match((await backUp({ certificate, key }, [])).stdout, /read back and whole/);
   assert.match((await backUp(undefined, ["--ca", theirs.caFile])).stderr, /--ca is for nodes with TLS/);
 });
