@@ -13,6 +13,7 @@ import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const folder = "folder/";
+const java = "java";
 let cluster: DepotCluster;
 let client: DepositoClient;
 let endpoint = "";
@@ -321,6 +322,6 @@ describe("Archives for other programs", () => {
         while (zip.getNextEntry() != null) System.out.println(zip.readAllBytes().length);
       } }`,
     );
-    assert.equal(String(execFileSync("java", [source], { input: await download("zip") })), `${sizes.join("\n")}\n`);
+    assert.equal(String(execFileSync(java, [source], { input: await download("zip") })), `${sizes.join("\n")}\n`);
   });
 });
