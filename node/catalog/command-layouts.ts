@@ -17,6 +17,8 @@ import {
   stagedOf,
   textOf,
 } from "./fields.ts";
+import { bucketChangeField, bucketSettingsField } from "./folders/folder.ts";
+import { entryRefField } from "./history/entries.ts";
 import {
   choice,
   columnsOf,
@@ -40,7 +42,7 @@ import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } 
 import { memberFactsFields, memberFactsOf } from "./member-codec.ts";
 import { type FileName, levelOfName, maxNameBytes } from "./names.ts";
 import { type Definitions, OptionalFields, openFieldsOf } from "./optional-fields.ts";
-import { changedTerms } from "./publications.ts";
+import { changedTerms, publicNameOf } from "./publications.ts";
 import { fileNameOf, sealedSecretOf } from "./row-codec.ts";
 import { changedKinds, rulesField } from "./rules.ts";
 import { provenBy } from "./secret-mark.ts";
@@ -113,6 +115,8 @@ const attributes = {
 const completed = rowOf({ name, partsBytes: whole });
 const file = { clientId, name };
 const blobOfFile = { ...file, blobId };
+const bucket = { clientId, folder: text(maxNameBytes) };
+const ofRequest = { keepsAnswer: { number: 1, level: 4, ...mark }, provenBy: { number: 2, ...provenBy } } as const;
 const byOperator = { keepsAnswer: { number: 1, level: 3, ...mark } } as const;
 
 /** All changes of an entry give the version of that entry, which names one state of a file: so each file changes once. */
@@ -131,10 +135,17 @@ const fileCommands: Field<readonly FileCommand[]> = {
   levelOf: (commands) => Math.max(...commands.map(levelOfCommand)),
 };
 /** Those of a batch, by their numbers there. */
-export const fileTypes = ["deposit", "edit", "remove"] as const satisfies readonly FileCommand["type"][];
+export const fileTypes = [
+  "deposit",
+  "edit",
+  "remove",
+  "restore",
+  "remove-entry",
+] as const satisfies readonly FileCommand["type"][];
 
-/** The names of the files that the command may change. */
+/** The names to which the command may add an entry, or whose file it may edit. */
 export function namesIn(command: FileCommand): readonly FileName[] {
+  if (command.type === "remove-entry") return [];
   const { newName } = command.type === "edit" ? command : {};
   return newName === undefined || newName === command.name ? [command.name] : [command.name, newName];
 }
@@ -175,6 +186,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       completes: { number: 6, level: 2, ...completed },
       sparesFormer: { number: 7, level: 3, ...mark },
       expiryAt: { number: 8, level: 4, ...at },
+      isRevert: { number: 9, level: 4, ...mark },
     },
   },
   edit: {
@@ -193,6 +205,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       mayShorten: { number: 10, level: 3, ...mark },
       seen: { number: 11, level: 3, ...logIndex },
       expiryAt: { number: 12, level: 4, ...at },
+      defaultReplicas: { number: 13, level: 4, ...replicaCount },
     },
   },
   remove: {
@@ -208,6 +221,8 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       needsNoFile: { number: 7, level: 3, ...mark },
       sparesFormer: { number: 8, level: 3, ...mark },
       expiryAt: { number: 9, level: 4, ...at },
+      isRevert: { number: 10, level: 4, ...mark },
+      isEviction: { number: 11, level: 4, ...mark },
     },
   },
   "report-replicas": { level: 1, fields: { node, life, position: whole, reports: many(report) } },
@@ -268,6 +283,49 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     fields: { clientId, seen: sha256, rules: rulesField },
     extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, level: 3, ...mark } },
   },
+  restore: {
+    level: 4,
+    fields: { ...blobOfFile, ranking, defaultReplicas: replicaCount, at },
+    extras: {
+      ...ofRequest,
+      expiryAt: { number: 3, level: 4, ...at },
+      within: { number: 4, level: 4, ...text(maxNameBytes) },
+      seen: { number: 5, level: 4, ...logIndex },
+    },
+  },
+  "remove-entry": {
+    level: 4,
+    fields: { ...file, entry: entryRefField, at },
+    extras: {
+      ...ofRequest,
+      expiryAt: { number: 3, level: 4, ...at },
+      next: { number: 4, level: 4, ...entryRefField },
+      wasLatest: { number: 5, level: 4, ...mark },
+      mayShorten: { number: 6, level: 4, ...mark },
+    },
+  },
+  "create-bucket": {
+    level: 4,
+    fields: { ...bucket, at },
+    extras: {
+      ...ofRequest,
+      settings: { number: 3, ...bucketSettingsField },
+      hasLocks: { number: 4, level: 4, ...mark },
+      listedAs: { number: 5, level: 4, ...same(publicNameOf) },
+    },
+  },
+  "set-bucket": { level: 4, fields: { ...bucket, change: bucketChangeField, at }, extras: ofRequest },
+  "set-bucket-rules": { level: 4, fields: { ...bucket, seen: sha256, rules: rulesField }, extras: ofRequest },
+  "delete-bucket": {
+    level: 4,
+    fields: { ...bucket, at },
+    extras: { ...ofRequest, emptyAt: { number: 3, level: 4, ...logIndex } },
+  },
+  migrate: {
+    level: 4,
+    fields: { clientId, buckets: many(text(maxNameBytes)), versions: many(rowOf({ name, isNewest: truth })) },
+  },
+  "finish-migration": { level: 4, fields: {} },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -1,8 +1,10 @@
 import type { BlobId, ClientId, CommandId, LogIndex, NodeId, ReplicaCount, Sha256, Staged } from "../base/ids.ts";
 import type { AccessKey, KeyId } from "./access-keys.ts";
 import type { FileAttributes } from "./attributes.ts";
+import type { BucketChange, BucketSettings } from "./folders/folder.ts";
+import type { EntryRef } from "./history/entries.ts";
 import type { FileName } from "./names.ts";
-import type { PublicationChange } from "./publications.ts";
+import type { PublicationChange, PublicName } from "./publications.ts";
 import type { FolderRules, RulesChange } from "./rules.ts";
 import type { SecretMark } from "./secret-mark.ts";
 import type { MemberFacts, WallMs } from "./types.ts";
@@ -34,6 +36,14 @@ export interface CompletedUpload {
 export interface KeyUse {
   readonly keyId: KeyId;
   readonly at: WallMs;
+}
+
+interface OfBucket {
+  readonly clientId: ClientId;
+  /** The bucket, with its `/`. */
+  readonly folder: string;
+  readonly keepsAnswer?: true | undefined;
+  readonly provenBy?: SecretMark | undefined;
 }
 
 /** The commands of the log. Doors rank the nodes; `decide` chooses from their lists, so that every node agrees. */
@@ -144,6 +154,8 @@ export type Command =
       readonly sparesFormer?: true | undefined;
       /** Where the nodes' clocks disagree: the earlier time, by which locks and ages are judged. `at` is the later one then. */
       readonly expiryAt?: WallMs | undefined;
+      /** It copies a version back: it is a new version in any case, and destroys none. */
+      readonly isRevert?: true | undefined;
       /** Keeps the answer for a repeated request, as long as the command is known (`answers.ts`). */
       readonly keepsAnswer?: true | undefined;
       readonly provenBy?: SecretMark | undefined;
@@ -168,7 +180,7 @@ export type Command =
       readonly newName?: FileName | undefined;
       /** Refused where a file stands under the new name. */
       readonly replacesNone?: true | undefined;
-      /** The blob of the file that stands there, which goes for good. Refused where it is another one. */
+      /** This and the next two are for level 3 only. The blob of the file that is replaced for good; refused if it is another. */
       readonly replaces?: BlobId | undefined;
       /** The last entry that is known of. Refused where the new name had another file since that is a former version by now. */
       readonly seen?: LogIndex | undefined;
@@ -176,6 +188,8 @@ export type Command =
       readonly countsAs?: "replaced" | undefined;
       /** Who asks may shorten a retention of the mode `governance` (`locks.ts`). */
       readonly mayShorten?: true | undefined;
+      /** For a move into a folder without a rule for the count. */
+      readonly defaultReplicas?: ReplicaCount | undefined;
       /** The count is that of a rule, and is ignored where one was asked for. */
       readonly isByRule?: true | undefined;
       /** As in `deposit`. */
@@ -197,13 +211,75 @@ export type Command =
       readonly blobId?: BlobId | undefined;
       /** As in `edit`. */
       readonly mayShorten?: true | undefined;
-      /** As S3 deletes: where there is no file, it still ends the version `null` of a folder whose versions are suspended. */
+      /** As S3 deletes: in a bucket with versioning it leaves a delete marker also where there is no file. */
       readonly needsNoFile?: true | undefined;
       /** The version `null` stays. */
       readonly sparesFormer?: true | undefined;
+      /** Refused unless the file is kept as a version. */
+      readonly isRevert?: true | undefined;
+      /** The cluster needs the space: refused for anything but the undo history. */
+      readonly isEviction?: true | undefined;
       /** As in `deposit`. */
       readonly expiryAt?: WallMs | undefined;
     }
+  /** Makes the version with this blob the current file of `name`; the file that it replaces is kept. */
+  | {
+      readonly type: "restore";
+      readonly clientId: ClientId;
+      readonly name: FileName;
+      readonly blobId: BlobId;
+      readonly ranking: readonly NodeId[];
+      readonly defaultReplicas: ReplicaCount;
+      readonly at: WallMs;
+      /** The version may be taken from any name that begins with this; left out: only from the history of `name`. */
+      readonly within?: string | undefined;
+      /** Refused if the name has a file that arrived after this entry. */
+      readonly seen?: LogIndex | undefined;
+      readonly keepsAnswer?: true | undefined;
+      readonly provenBy?: SecretMark | undefined;
+      readonly expiryAt?: WallMs | undefined;
+    }
+  /** Removes a version, a delete marker or a move from the history of `name`, for good. */
+  | {
+      readonly type: "remove-entry";
+      readonly clientId: ClientId;
+      readonly name: FileName;
+      readonly entry: EntryRef;
+      readonly at: WallMs;
+      /** The entry that S3 lists before it, which takes its place if it is the latest. */
+      readonly next?: EntryRef | undefined;
+      /** It was the latest when the proposer read the history. */
+      readonly wasLatest?: true | undefined;
+      /** As in `edit`. */
+      readonly mayShorten?: true | undefined;
+      readonly keepsAnswer?: true | undefined;
+      readonly provenBy?: SecretMark | undefined;
+      readonly expiryAt?: WallMs | undefined;
+    }
+  /** Changes nothing if the bucket has settings already. */
+  | ({
+      readonly type: "create-bucket";
+      readonly at: WallMs;
+      readonly settings?: BucketSettings | undefined;
+      /** With versioning and object lock. */
+      readonly hasLocks?: true | undefined;
+      /** Everyone may list it by this name, as S3's ACL `public-read` says. */
+      readonly listedAs?: PublicName | undefined;
+    } & OfBucket)
+  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & OfBucket)
+  /** Replaces the rules of all folders in a bucket, if they are still those that the proposer saw. */
+  | ({ readonly type: "set-bucket-rules"; readonly seen: Sha256; readonly rules: readonly FolderRules[] } & OfBucket)
+  /** Removes the rows of a bucket and of its folders; see `folders/decide-folders.ts` for `emptyAt`. */
+  | ({ readonly type: "delete-bucket"; readonly at: WallMs; readonly emptyAt?: LogIndex | undefined } & OfBucket)
+  /** A step of `released/migrate.ts`: the client's settings, these buckets' marker files, and these noncurrent versions. */
+  | {
+      readonly type: "migrate";
+      readonly clientId: ClientId;
+      readonly buckets: readonly string[];
+      /** `isNewest`: S3 lists no newer noncurrent version of its name. */
+      readonly versions: readonly { readonly name: FileName; readonly isNewest: boolean }[];
+    }
+  | { readonly type: "finish-migration" }
   /** Changes of many files in one entry; a refused one stops no other. No name is in two of them. */
   | { readonly type: "batch"; readonly commands: readonly FileCommand[]; readonly keepsAnswer?: true | undefined }
   | {
@@ -251,7 +327,9 @@ export type Command =
   | { readonly type: "forget-member"; readonly node: NodeId; readonly life: LogIndex };
 
 /** What clients order of one file. */
-export type FileCommand = Extract<Command, { readonly type: "deposit" | "edit" | "remove" }>;
+export type FileCommand = CommandOf<"deposit" | "edit" | "remove" | "restore" | "remove-entry">;
+
+export type CommandOf<Type extends Command["type"]> = Extract<Command, { readonly type: Type }>;
 
 /** One file that needs other holders; ignored if it has other bytes meanwhile. */
 export interface Reassignment {

@@ -4,7 +4,7 @@ import type { Draft } from "./draft.ts";
 import { refuse } from "./preconditions.ts";
 import { secretMark } from "./secret-mark.ts";
 import { readClient } from "./tables.ts";
-import type { CatalogView, Command, Outcome } from "./types.ts";
+import type { Actor, CatalogView, Command, Outcome } from "./types.ts";
 
 /** The same request may come again: then its key is there, or was removed since, and is not made again. */
 export function decideAddKey(draft: Draft, command: Extract<Command, { type: "add-key" }>): Outcome {
@@ -49,12 +49,29 @@ export function decideNoteUses(draft: Draft, { uses }: Extract<Command, { type: 
  * A command that a key has proved is as good as one of the client's own secret while the key is there: its door has seen
  * to what the key may do. Only the own secret replaces itself.
  */
-export function provenByKey<C extends Command>(view: CatalogView, command: C): C {
-  if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return command;
+export function provenByKey<C extends Command>(
+  view: CatalogView,
+  command: C,
+): { readonly command: C; readonly actor: Actor } {
+  const asItIs = { command, actor: owner };
+  if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return asItIs;
   const client = readClient(view, command.clientId);
-  if (client === undefined) return command;
+  if (client === undefined) return asItIs;
   const own = secretMark(client.secretHash);
   const key = own === command.provenBy ? undefined : readProvingKey(view, command.clientId, command.provenBy);
-  const isOfKeys = ["add-key", "remove-key", "set-rules", "replace-rules", "set-publication"].includes(command.type);
-  return key === undefined || (isOfKeys && !isWhole(key)) ? command : { ...command, provenBy: own };
+  if (key === undefined || (forWholeKeys.includes(command.type) && !isWhole(key))) return asItIs;
+  return {
+    command: { ...command, provenBy: own },
+    actor: { isLimited: !isWhole(key), mayOnlyAdd: key.can !== "write" },
+  };
 }
+
+const owner: Actor = { isLimited: false, mayOnlyAdd: false };
+const forWholeKeys: readonly Command["type"][] = [
+  "add-key",
+  "remove-key",
+  "set-rules",
+  "replace-rules",
+  "set-bucket-rules",
+  "set-publication",
+];

@@ -63,6 +63,8 @@ export function decideRemoveClient(
   const { files, former } = addToClient(client, draft.counts.clients.get(clientId) ?? noClientTotals, 1);
   const all = files + (former?.files ?? 0);
   if (all > 0) return refuse("precondition-failed", `the client has ${all} files: remove them first`);
+  if ((client.folders?.count ?? 0) > 0)
+    return refuse("precondition-failed", "the client has buckets: remove them first");
   draft.removeClient(client, at);
   return { type: "done" };
 }

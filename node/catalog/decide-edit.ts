@@ -1,129 +1,135 @@
-import { type LogIndex, version } from "../base/ids.ts";
-import { withAttributes } from "./attributes.ts";
+/** Edits, moves and restores, from level 4 on. */
+import type { LogIndex, NodeId, ReplicaCount } from "../base/ids.ts";
+import { type Arrival, arrivalAt, arrive, countOnArrival, refuseArrival, refuseLoss } from "./arrival.ts";
+import { type FileAttributes, withAttributes } from "./attributes.ts";
 import { refuseByClient } from "./decide-client.ts";
-import { refuseByQuota } from "./decide-deposit.ts";
+import { refuseDestruction, refuseWeakening } from "./destruction.ts";
 import type { Draft } from "./draft.ts";
-import { redescribe } from "./file-changes.ts";
-import { type StandingTerms, withTerms } from "./file-terms.ts";
-import { endFile, takeNull, versionMark } from "./former-versions.ts";
+import { originOf, redescribe } from "./file-changes.ts";
+import { countOf, type FileTerms, withTerms } from "./file-terms.ts";
+import { rulesOfClient } from "./folders/lookup.ts";
+import { isS3Version } from "./history/entries.ts";
 import { countPresent } from "./holders.ts";
-import { holdsAt } from "./level.ts";
-import { expiryTime, refuseByLock, refuseShorterLock } from "./locks.ts";
+import { expiryTime } from "./locks.ts";
 import { storingMembers } from "./members.ts";
-import { formerName, nameBefore } from "./names.ts";
-import { refuse, refuseByRecord } from "./preconditions.ts";
+import { nameBefore } from "./names.ts";
+import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "./preconditions.ts";
+import { migrateVersion } from "./released/migrate.ts";
 import { recountHolders, refuseByCount } from "./replica-count.ts";
 import { ruleWork } from "./rule-work.ts";
-import { readRules, rulesFor } from "./rules.ts";
-import { readClient, readFile, readGroup, readMembers } from "./tables.ts";
-import type { CatalogView, ClientRecord, Command, FileRecord, Outcome } from "./types.ts";
+import { readClient, readFile, readFileOf } from "./tables.ts";
+import type { CatalogView, CommandOf, FileContext, FileRecord, Outcome } from "./types.ts";
+import { aclEpochAt, epochForAcl, hasPublicAcl } from "./visibility.ts";
 
-type Edit = Extract<Command, { type: "edit" }>;
+type Edit = CommandOf<"edit">;
 
 /**
- * Changes a file's count, type, attributes or name. A missing file and an impossible count are refused before the preconditions
- * (RFC 9110 §13.2.1); an edit that changes nothing leaves the version as it is.
+ * Changes a version's count, type or attributes, or moves a file. A missing file and an impossible count are refused before the
+ * preconditions (RFC 9110 §13.2.1); an edit that changes nothing leaves the record's version as it is.
  */
-export function decideEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
-  const client = readClient(draft, edit.clientId);
+export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outcome {
+  const { clientId, name, newName = name } = edit;
+  const client = readClient(draft, clientId);
   const unknown = refuseByClient(client, edit);
   if (unknown !== undefined) return unknown;
-  const standing = readFile(draft, edit.clientId, edit.name);
-  if (standing === undefined) return refuseMissingFile();
-  const group = readGroup(draft);
+  const file = readFile(draft, clientId, name);
+  if (file === undefined) return refuseMissingFile();
+  if (edit.countsAs !== undefined || (file.ended !== undefined && newName !== name)) return refuseOutdatedCommand();
+  const { members, level } = draft.group;
   const refusal =
-    refuseByCount(edit.replicas, group.members) ??
-    refuseByRecord(edit.preconditions, standing, group.level) ??
-    refuseByNewName(draft, edit) ??
-    refuseShorterLock(standing, edit.attributes, edit);
+    refuseByCount(edit.replicas, members) ??
+    refuseByRecord(edit.preconditions, file, level) ??
+    refuseByNewName(draft, edit);
   if (refusal !== undefined) return refusal;
-  if (edit.countsAs !== undefined) return countAs(draft, standing, edit.countsAs);
-  if (edit.isByRule === true && !isStillDue(draft, client, standing, edit)) return { type: "edited", record: standing };
-  const { newName = standing.name } = edit;
-  const inTheWay = newName === standing.name ? undefined : readFile(draft, edit.clientId, newName);
-  if (inTheWay !== undefined && countPresent(standing.holders) === 0)
-    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
-  if (edit.replaces !== undefined && edit.replaces !== inTheWay?.blob.blobId)
-    return refuse("precondition-failed", "another version stands there now");
-  if (edit.seen !== undefined && hasUnseen(draft, { clientId: edit.clientId, name: newName }, edit.seen, index))
-    return refuse("precondition-failed", "another version has followed meanwhile");
-  const isMoving = newName !== standing.name && newName !== nameBefore(standing.name);
-  const ending = [isMoving ? standing : undefined, edit.replaces && inTheWay];
-  for (const file of ending) {
-    const locked = file && refuseByLock(file, edit);
-    if (locked !== undefined) return locked;
-  }
-  // What takes the place of a version that goes for good makes no more of them.
-  if (standing.ended !== undefined && newName !== standing.name && edit.replaces === undefined) {
-    const uncounted = draft.counts.clients.get(edit.clientId);
-    const overQuota = refuseByQuota(client, standing.blob, inTheWay, uncounted);
-    if (overQuota !== undefined) return overQuota;
-  }
-  const described = redescribe(standing, termsAfter(standing, edit, inTheWay, group.level), {
-    index,
-    at: Math.max(edit.at, inTheWay?.updatedAt ?? 0),
-    level: group.level,
-    isNewVersion: edit.isNewVersion ?? false,
-    name: newName,
-  });
-  if (described === standing) return { type: "edited", record: standing };
-  const holders = recountHolders(standing, described.replicas, edit.ranking, group);
-  const record = { ...marked(draft, standing, described), holders };
-  if (edit.replaces !== undefined) draft.changeFile(inTheWay, undefined);
-  else if (inTheWay !== undefined) endFile(draft, inTheWay, "replaced", edit);
-  draft.changeFile(standing, record);
-  if (newName !== standing.name) takeNull(draft, record);
+  if (newName !== name) return relocate(draft, arrivalAt(draft, context, edit, newName), file, edit);
+  if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
+  // The rule may have been changed since it was read, or another count have been asked for.
+  const now = { nowMs: expiryTime(edit), mostReplicas: storingMembers(members).length };
+  const work = ruleWork(rulesOfClient(draft, client, name), file, now);
+  const isDue = work?.type === "recount" && work.replicas === edit.replicas;
+  return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
+}
+
+function editInPlace(draft: Draft, index: LogIndex, file: FileRecord, edit: Edit): Outcome {
+  const terms = { ...withTerms(file, edit), ...(edit.isByRule && { hasUsualCount: edit.isByRule }) };
+  const refusal = refuseWeakening(file, terms, edit);
+  if (refusal !== undefined) return refusal;
+  const by = { index, at: edit.at, level: draft.group.level, isNewVersion: edit.isNewVersion ?? false };
+  const described = withAclEpoch(draft, index, redescribe(file, terms, by), edit.attributes);
+  if (described === file) return { type: "edited", record: file };
+  const record = { ...described, holders: recountHolders(file, described.replicas, edit.ranking, draft.group) };
+  draft.changeFile(file, record);
   return { type: "edited", record };
 }
 
-/** Who asks looks again when there were more entries of the log since. */
-const mostUnseen = 1024;
-
-/** Whether the name had a file after the entry `seen` that is a former version by now: those names tell which entry brought them. */
-function hasUnseen(
+/** An ACL that is set to public counts in the bucket's present epoch, also where the file had one from an earlier epoch. */
+export function withAclEpoch(
   view: CatalogView,
-  file: Pick<FileRecord, "clientId" | "name">,
-  seen: LogIndex,
-  now: LogIndex,
-): boolean {
-  if (now - seen > mostUnseen) return true;
-  for (let entry = seen + 1; entry < now; entry++)
-    if (readFile(view, file.clientId, formerName(file.name, version(entry))) !== undefined) return true;
-  return false;
+  index: LogIndex,
+  file: FileRecord,
+  requested: FileAttributes | undefined,
+): FileRecord {
+  if (requested?.isPublic !== true) return file;
+  const aclEpoch = epochForAcl(view, index, file.clientId, nameBefore(file.name) ?? file.name);
+  return aclEpoch === file.aclEpoch ? file : { ...file, aclEpoch };
 }
 
-/** What has a name among versions keeps it, unless the file moves away from them. */
-function marked(draft: Draft, { name, ended }: FileRecord, described: FileRecord): FileRecord {
-  const { s3Version, ...record } = described;
-  const isVersion = s3Version === "own" || s3Version === "null";
-  if (record.name === name || (ended !== undefined && isVersion)) return described;
-  return { ...record, ...versionMark(draft, record) };
+/**
+ * Makes a version the current file of a name without copying its bytes. It is named by its blob, so that the restores of one
+ * batch can swap files. A version of S3 never moves this way: it is copied.
+ */
+export function decideRestore(draft: Draft, context: FileContext, restore: CommandOf<"restore">): Outcome {
+  const { clientId, name, blobId } = restore;
+  const arrival = arrivalAt(draft, context, { ...restore, isRevert: true }, name);
+  const { client, current } = arrival;
+  const unknown = refuseByClient(client, restore);
+  if (unknown !== undefined) return unknown;
+  const source = readFileOf(draft, blobId);
+  if (source?.clientId !== clientId) return refuse("file-not-found", "this version is not kept any more");
+  if (source.name === name) return { type: "edited", record: source };
+  const sourceName = nameBefore(source.name) ?? source.name;
+  if (sourceName !== name && (restore.within === undefined || !sourceName.startsWith(restore.within)))
+    return refuse("precondition-failed", "this version was moved meanwhile");
+  if (isS3Version(source)) return refuse("precondition-failed", "this has become a version of S3 meanwhile");
+  if (restore.seen !== undefined && current !== undefined && originOf(current).version > restore.seen)
+    return refuse("precondition-failed", "the file was changed meanwhile");
+  return refuseLoss(arrival) ?? relocate(draft, arrival, source, restore);
 }
 
-function countAs(draft: Draft, standing: FileRecord, how: "replaced"): Outcome {
-  if (standing.ended === undefined) return refuse("precondition-failed", "this version is the file again");
-  const record: FileRecord = { ...standing, ended: { ...standing.ended, how } };
-  draft.changeFile(standing, record);
-  return { type: "edited", record };
+interface Relocation extends FileTerms<ReplicaCount> {
+  readonly ranking: readonly NodeId[];
+  readonly defaultReplicas?: ReplicaCount | undefined;
 }
 
-/** The rule may have been changed since it was looked at, or another count have been asked for. */
-function isStillDue(draft: Draft, client: ClientRecord | undefined, standing: FileRecord, edit: Edit): boolean {
-  const mostReplicas = storingMembers(readMembers(draft)).length;
-  const work = ruleWork(rulesFor(readRules(draft, client), standing.name), standing, {
-    nowMs: expiryTime(edit),
-    mostReplicas,
-  });
-  return work?.type === "recount" && work.replicas === edit.replicas;
+function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Relocation): Outcome {
+  const { clientId, name, current, time } = arrival;
+  if (current !== undefined && countPresent(source.holders) === 0)
+    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
+  const refusal =
+    refuseDestruction(source, time) ??
+    refuseArrival(arrival, { sizeBytes: source.blob.sizeBytes, source }, draft.counts.clients.get(clientId));
+  if (refusal !== undefined) return refusal;
+  const from = nameBefore(source.name) ?? source.name;
+  const isPublic = hasPublicAcl(draft, clientId, from, source) && aclEpochAt(draft, clientId, name) !== undefined;
+  const attributes = withAttributes(source.attributes, { isPublic });
+  const terms = withTerms(
+    { ...countAfterMove(draft, arrival, source, change), contentType: source.contentType, attributes },
+    change,
+  );
+  const holders = recountHolders(source, terms.replicas, change.ranking, draft.group);
+  const content = { ...terms, blob: source.blob, holders, createdAt: source.createdAt };
+  const migrated = migrateVersion(draft, source);
+  return {
+    type: "edited",
+    record: arrive(draft, arrival, content, { source: migrated, requested: change.attributes }),
+  };
 }
 
-/** A count that a rule gives is the usual one. */
-function termsAfter(standing: FileRecord, edit: Edit, inTheWay: FileRecord | undefined, level: number): StandingTerms {
-  const terms = withTerms(standing, edit);
-  if (edit.isByRule === true) return { ...terms, hasUsualCount: true };
-  if (standing.ended === undefined || holdsAt(level, "a version keeps its visibility")) return terms;
-  const { isPublic = false } = inTheWay?.attributes ?? {};
-  return { ...terms, attributes: withAttributes(terms.attributes, { isPublic }) };
+/** A count that nobody asked for becomes that of the new folder, if the two folders differ in it. */
+function countAfterMove(draft: Draft, arrival: Arrival, source: FileRecord, { defaultReplicas }: Relocation) {
+  const from = rulesOfClient(draft, arrival.client, nameBefore(source.name) ?? source.name);
+  if (source.hasUsualCount !== true || from.replicas === arrival.rules.replicas) return countOf(source);
+  return countOnArrival(arrival, undefined, defaultReplicas ?? source.replicas, draft.group.members);
 }
 
 /** Where an edit may replace no other file. */
@@ -134,8 +140,4 @@ export function refuseByNewName(
   const mayBeInTheWay = replacesNone === true && newName !== name;
   if (!mayBeInTheWay || readFile(view, clientId, newName) === undefined) return undefined;
   return refuse("precondition-failed", `a file of the new name is there already: ${newName}`);
-}
-
-export function refuseMissingFile(): Outcome {
-  return refuse("file-not-found", "there is no file of this name");
 }

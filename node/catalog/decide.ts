@@ -5,10 +5,9 @@ import {
   decideRemoveClient,
   decideRotateSecret,
   decideSealSecret,
-  refuseByClient,
 } from "./decide-client.ts";
 import { decideDeposit } from "./decide-deposit.ts";
-import { decideEdit, refuseMissingFile } from "./decide-edit.ts";
+import { decideEdit, decideRestore } from "./decide-edit.ts";
 import {
   decideAddMember,
   decideDrainMember,
@@ -17,21 +16,20 @@ import {
   decideNoteAway,
   decideRemoveMember,
 } from "./decide-members.ts";
-import { decideSetPublication } from "./decide-publications.ts";
 import { decideMove, decideReassign } from "./decide-reassign.ts";
+import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
-import { decideReplaceRules, decideSetRules } from "./decide-rules.ts";
 import type { Draft } from "./draft.ts";
-import { agesFrom } from "./file-changes.ts";
-import { deleteNull, endFile } from "./former-versions.ts";
-import { knownLevel } from "./level.ts";
-import { expiryTime, refuseByLock } from "./locks.ts";
+import { encodeFields } from "./fields.ts";
+import { decideFolders } from "./folders/decide-folders.ts";
+import { migrationKey } from "./keys.ts";
+import { hasStoredModel, knownLevel } from "./level.ts";
 import { memberInLife } from "./members.ts";
-import { refuse, refuseByFile } from "./preconditions.ts";
-import { ruleWork } from "./rule-work.ts";
-import { readRules, rulesFor } from "./rules.ts";
-import { readClient, readFile, readLevel, readMembers } from "./tables.ts";
-import type { ClientRecord, Command, DecisionContext, FileRecord, Outcome } from "./types.ts";
+import { refuseOutdatedCommand } from "./preconditions.ts";
+import { decideReleased } from "./released/decide.ts";
+import { decideFinishMigration, decideMigrate } from "./released/migrate.ts";
+import { readLevel, readMembers } from "./tables.ts";
+import type { Command, DecisionContext, Outcome } from "./types.ts";
 
 /** Every command but batches, of which each is decided by itself (`decide-encoded.ts`). */
 export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
@@ -43,7 +41,9 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
  */
 export function decide(draft: Draft, at: DecisionContext & { readonly command: SingleCommand }): Outcome {
   const { index } = at;
-  const command = provenByKey(draft, at.command);
+  const { command, actor } = provenByKey(draft, at.command);
+  const released = hasStoredModel(draft.group.level) ? undefined : decideReleased(draft, index, command);
+  if (released !== undefined) return released;
   switch (command.type) {
     case "register-client":
       return decideRegisterClient(draft, command);
@@ -62,17 +62,28 @@ export function decide(draft: Draft, at: DecisionContext & { readonly command: S
     case "note-uses":
       return decideNoteUses(draft, command);
     case "set-rules":
-      return decideSetRules(draft, command);
-    case "replace-rules":
-      return decideReplaceRules(draft, command);
     case "set-publication":
-      return decideSetPublication(draft, command);
+    case "set-bucket":
+    case "set-bucket-rules":
+    case "create-bucket":
+    case "delete-bucket":
+      return decideFolders(draft, index, command);
+    case "replace-rules":
+      return refuseOutdatedCommand();
     case "deposit":
-      return decideDeposit(draft, index, command);
+      return decideDeposit(draft, { index, actor }, command);
     case "edit":
-      return decideEdit(draft, index, command);
+      return decideEdit(draft, { index, actor }, command);
+    case "restore":
+      return decideRestore(draft, { index, actor }, command);
     case "remove":
-      return decideRemove(draft, command);
+      return decideRemove(draft, { index, actor }, command);
+    case "remove-entry":
+      return decideRemoveEntry(draft, { index, actor }, command);
+    case "migrate":
+      return decideMigrate(draft, index, command);
+    case "finish-migration":
+      return decideFinishMigration(draft);
     case "report-replicas":
       return decideReports(draft, command);
     case "collection-fence":
@@ -98,47 +109,6 @@ export function decide(draft: Draft, at: DecisionContext & { readonly command: S
   }
 }
 
-/** Removes a file's record; its replicas become pending deletions, unless a rule keeps it. */
-export function decideRemove(draft: Draft, remove: Extract<Command, { type: "remove" }>): Outcome {
-  const { isForGood = false } = remove;
-  const client = readClient(draft, remove.clientId);
-  const unknown = refuseByClient(client, remove);
-  if (unknown !== undefined) return unknown;
-  const standing = readFile(draft, remove.clientId, remove.name);
-  if (standing === undefined) {
-    const isDeletion = remove.needsNoFile === true && remove.preconditions.ifMatch === undefined;
-    return isDeletion && deleteNull(draft, remove, remove) ? { type: "done" } : refuseMissingFile();
-  }
-  const refusal = refuseByFile(remove.preconditions, standing, readLevel(draft));
-  if (refusal !== undefined) return refusal;
-  if (remove.agesFrom !== undefined) {
-    const work = ruleWork(rulesFor(readRules(draft, client), remove.name), standing, { nowMs: expiryTime(remove) });
-    if (work?.type !== "remove" || agesFrom(standing) > remove.agesFrom)
-      return refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
-  }
-  if (remove.blobId !== undefined && remove.blobId !== standing.blob.blobId)
-    return refuse("precondition-failed", "another version stands there now");
-  const isOver = isForGood || standing.ended !== undefined;
-  const locked = isOver ? refuseByLock(standing, remove) : undefined;
-  if (locked !== undefined) return locked;
-  noteForgotten(draft, client, standing, remove);
-  if (isOver) draft.changeFile(standing, undefined);
-  else endFile(draft, standing, "removed", remove);
-  if (!isOver && remove.sparesFormer !== true) deleteNull(draft, remove, remove);
-  return { type: "done" };
-}
-
-/** Of what the group itself gives up. A client that ends a version wants it forgotten. */
-function noteForgotten(
-  draft: Draft,
-  client: ClientRecord | undefined,
-  { ended }: FileRecord,
-  { provenBy }: Extract<Command, { type: "remove" }>,
-): void {
-  if (client === undefined || provenBy !== undefined || ended?.how !== "removed") return;
-  if (ended.at > (client.forgottenTo ?? 0)) draft.putClient({ ...client, forgottenTo: ended.at });
-}
-
 /** Sets a collection fence: later commands cannot name copies on `node` up to `upTo`, so it may delete the orphaned ones. */
 export function decideCollectionFence(
   draft: Draft,
@@ -156,6 +126,9 @@ export function decideCollectionFence(
  * @throws {DepositoError} `data-directory-foreign`: this node is too old for its group, and must end before it decides any of them.
  */
 export function decideRaiseLevel(draft: Draft, { level }: Extract<Command, { type: "raise-level" }>): Outcome {
-  if (knownLevel(level) > readLevel(draft)) draft.putLevel(level);
+  const before = readLevel(draft);
+  if (knownLevel(level) <= before) return { type: "done" };
+  draft.putLevel(level);
+  if (hasStoredModel(level) && !hasStoredModel(before)) draft.write(migrationKey, encodeFields([]));
   return { type: "done" };
 }

@@ -35,7 +35,7 @@ import {
   encodeLevel,
   encodeTask,
 } from "./row-codec.ts";
-import { encodeRules, type FolderRules, readRules } from "./rules.ts";
+import { encodeRules, type FolderRules } from "./rules.ts";
 import { secretMark } from "./secret-mark.ts";
 import { readClient, readFormerNull, readGroup, readTask } from "./tables.ts";
 import { Counts } from "./totals.ts";
@@ -53,11 +53,9 @@ import type {
 } from "./types.ts";
 import { uuidText } from "./uuid-bytes.ts";
 
-/** A client with the rules of its folders. */
 interface Depositor {
   readonly id: Buffer;
   readonly client: ClientRecord;
-  readonly rules: readonly FolderRules[];
 }
 
 /** The value of a row that says all by its key. */
@@ -86,7 +84,7 @@ export class Draft extends Overlay {
   depositor(id: Buffer): Depositor | undefined {
     if (this.#depositor?.id.equals(id) === true) return this.#depositor;
     const client = readClient(this, uuidText(id) as ClientId);
-    this.#depositor = client && { id, client, rules: readRules(this, client) };
+    this.#depositor = client && { id, client };
     return this.#depositor;
   }
 

@@ -5,15 +5,17 @@
  */
 import type { LogIndex, NodeId, ReplicaCount, Staged } from "../base/ids.ts";
 import { keepDeposited } from "./answers.ts";
-import { defaultContentType } from "./decide-deposit.ts";
+import { defaultContentType } from "./deposit-copies.ts";
 import type { Draft } from "./draft.ts";
 import { encodeFields, type Fields } from "./fields.ts";
+import { rulesOfClient } from "./folders/lookup.ts";
+import { bucketBeingDeleted } from "./folders/write.ts";
 import { blobKeyIn, fileKeyIn } from "./keys.ts";
 import { holdsAt } from "./level.ts";
 import { memberInLife } from "./members.ts";
 import type { FileName } from "./names.ts";
 import { defaultCount } from "./replica-count.ts";
-import { rulesFor, usualCount } from "./rules.ts";
+import { usualCount } from "./rules.ts";
 import { fileOfValue } from "./tables.ts";
 import type { ClientRecord, MemberRecord, Outcome, WallMs } from "./types.ts";
 
@@ -53,8 +55,10 @@ export function decideFirst(draft: Draft, index: LogIndex, fields: Fields): Outc
   const depositor = draft.depositor(client);
   if (said === undefined || depositor === undefined || !mayDeposit(depositor.client, said.provenBy)) return undefined;
   const { members, level } = draft.group;
-  const rules = rulesFor(depositor.rules, name);
+  const rules = rulesOfClient(draft, depositor.client, name);
   if (rules.s3Versions !== undefined || rules.retention !== undefined) return undefined;
+  const { clientId, folders } = depositor.client;
+  if (folders !== undefined && bucketBeingDeleted(draft, clientId, name) !== undefined) return undefined;
   const replicas = asked ?? defaultCount(usualCount(rules, undefined, usual), members);
   if (copies.length !== replicas || !copies.every((copy) => isCounted(copy, members))) return undefined;
   const key = fileKeyIn(client, name);
@@ -69,7 +73,6 @@ export function decideFirst(draft: Draft, index: LogIndex, fields: Fields): Outc
   const nodes = copies.map(([node]) => node);
   draft.write(key, value);
   draft.write(blobKeyIn(blobId, 0), encodeFields([sizeBytes, sha256, client, name, nodes]), true);
-  const { clientId } = depositor.client;
   draft.counts.countWhole({ clientId, sizeBytes, replicas, nodes });
   if (said.keepsAnswer === true) draft.put(keepDeposited(index, "created", record));
   // Only the door that waits for it reads the record.

@@ -4,17 +4,22 @@
  *   key                                 value                          one row for
  *   10                                  members                        the group
  *   14                                  level                          the group, from level 2 on
+ *   16                                  nothing                        a migration to level 4 that is not finished
  *   18 node:ASCII                       life, position               a node's last report about its own replicas
  *   20 clientId:16                      secret hash, label, counters   a client
  *   22 keyId:16                         client, secret hash, rights    a further key of a client
  *   24 clientId:16 mark:8               keyId                          the same, by its secret's mark
  *   26 clientId:16                      when                           a client or key that was removed: its id is never given again
- *   28 clientId:16                      folders and their rules        a client that has such
- *   2A clientId:16                      folders, public names …    a client that publishes folders
+ *   28 clientId:16                      folders and their rules        a client that has such, up to level 3
+ *   2A clientId:16                      folders, public names …    a client that publishes folders, likewise
  *   2C public name:ASCII                clientId                   a public name
+ *   2D clientId:16 prefix:UTF-8         rules, publication, settings   a folder
+ *   2E clientId:16 bucket:UTF-8         prefixes                       a bucket with such folders
  *   30 clientId:16 name:UTF-8           blob, count, version, holders  a file
  *   32 clientId:16 name:UTF-8           version                    a name with a former version that S3 calls `null`
- *   34 clientId:16 endedAt:6 blobId:16  nothing                        a former version of a client's file
+ *   33 clientId:16 name:UTF-8           two positions                  a name with delete markers of S3
+ *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent entry of a history
+ *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
  *   40 node:ASCII 00 blobId:16          facts of the blob, task        a replica that its node is to make or to delete
  *   44 blobId:16                        facts, file, present holders   a blob that a file has
  *   50 part of commandId:2              index, id, …                   recent commands whose ids share it
@@ -25,7 +30,15 @@
  */
 import { isUtf8 } from "node:buffer";
 import { DepositoError } from "../base/errors.ts";
-import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../base/ids.ts";
+import {
+  type BlobId,
+  type ClientId,
+  type CommandId,
+  type LogIndex,
+  type NodeId,
+  parseNodeId,
+  type Version,
+} from "../base/ids.ts";
 import { commandWindowEntries } from "./limits.ts";
 import { type FileName, hiddenMark, parseStoredName } from "./names.ts";
 import type { PublicName } from "./publications.ts";
@@ -42,6 +55,7 @@ export interface KeyRange {
 const table = {
   members: 0x10,
   level: 0x14,
+  migration: 0x16,
   lastReport: 0x18,
   client: 0x20,
   accessKey: 0x22,
@@ -50,9 +64,13 @@ const table = {
   rules: 0x28,
   publications: 0x2a,
   publicName: 0x2c,
+  folder: 0x2d,
+  folderIndex: 0x2e,
   file: 0x30,
   formerNull: 0x32,
+  markers: 0x33,
   ending: 0x34,
+  event: 0x36,
   task: 0x40,
   blob: 0x44,
   command: 0x50,
@@ -62,6 +80,8 @@ const table = {
 /** Where the two parts begin in the key of a file. */
 export const clientIdAt = 1;
 export const fileNameAt = clientIdAt + uuidSizeBytes;
+/** A position has 53 bits, so the first of its eight bytes is the NUL that ends the name. The kind follows. */
+const eventEndBytes = 9;
 /** Enough for 8,900 years. */
 const endedAtBytes = 6;
 /** The number of rows for the recent commands, some eight in each: few enough to stay in memory. */
@@ -69,6 +89,7 @@ export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
 export const levelKey: Uint8Array = Buffer.of(table.level);
+export const migrationKey: Uint8Array = Buffer.of(table.migration);
 export const metaKey: Uint8Array = Buffer.of(table.meta);
 
 export function lastReportKey(node: NodeId): Uint8Array {
@@ -117,9 +138,63 @@ export function fileKeyIn(clientId: Buffer, name: FileName): Uint8Array {
 }
 
 export function formerNullKey(clientId: ClientId, name: FileName): Uint8Array {
-  const key = fileKeyOf(clientId, name);
-  key[0] = table.formerNull;
-  return key;
+  return textKey(table.formerNull, clientId, name);
+}
+
+export function markersKey(clientId: ClientId, name: FileName): Uint8Array {
+  return textKey(table.markers, clientId, name);
+}
+
+export function folderKey(clientId: ClientId, prefix: string): Uint8Array {
+  return textKey(table.folder, clientId, prefix);
+}
+
+export function folderIndexKey(clientId: ClientId, bucket: string): Uint8Array {
+  return textKey(table.folderIndex, clientId, bucket);
+}
+
+export function folderRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.folder, clientId));
+}
+
+export function folderIndexRange(clientId: ClientId, prefix: string, after: string): KeyRange {
+  return rangeFrom(
+    prefixRange(textKey(table.folderIndex, clientId, prefix)),
+    keyAfter(folderIndexKey(clientId, after)),
+  );
+}
+
+/** The prefix in a key of `folderRange` or `folderIndexRange`. */
+export function textAfterClient(key: Uint8Array): string {
+  return asBuffer(key).toString("utf8", fileNameAt);
+}
+
+/** The position is counted down, so that the newest entry of a name comes first. */
+export function eventKey(clientId: ClientId, name: FileName, position: Version, kind: number): Uint8Array {
+  const end = Buffer.allocUnsafe(eventEndBytes);
+  end.writeBigUInt64BE(BigInt(Number.MAX_SAFE_INTEGER - position));
+  end[eventEndBytes - 1] = kind;
+  return Buffer.concat([textKey(table.event, clientId, name), end]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function parseEventKey(key: Uint8Array): {
+  readonly clientId: ClientId;
+  readonly name: FileName;
+  readonly position: Version;
+  readonly kind: number;
+} {
+  const bytes = asBuffer(key);
+  const endAt = bytes.length - eventEndBytes;
+  if (bytes[0] !== table.event || endAt <= fileNameAt || bytes[endAt] !== 0) throw damagedKey(bytes);
+  const position = (Number.MAX_SAFE_INTEGER - Number(bytes.readBigUInt64BE(endAt))) as Version;
+  const name = bytes.toString("utf8", fileNameAt, endAt) as FileName;
+  return { clientId: uuidText(bytes, clientIdAt) as ClientId, name, position, kind: bytes.readUInt8(bytes.length - 1) };
+}
+
+/** The delete markers and moves of the names that begin with `prefix`; with a NUL at its end, of that name alone. */
+export function eventRange(clientId: ClientId, prefix: string): KeyRange {
+  return prefixRange(textKey(table.event, clientId, prefix));
 }
 
 /** Those of a client are in the order of their time. */
@@ -350,8 +425,12 @@ function uuidKey(tableByte: number, uuid: string): Buffer {
 }
 
 function fileKeyOf(clientId: ClientId, name: string): Buffer {
+  return textKey(table.file, clientId, name);
+}
+
+function textKey(tableByte: number, clientId: ClientId, name: string): Buffer {
   const key = Buffer.allocUnsafe(fileNameAt + Buffer.byteLength(name, "utf8"));
-  key[0] = table.file;
+  key[0] = tableByte;
   writeUuid(key, 1, clientId);
   key.write(name, fileNameAt, "utf8");
   return key;

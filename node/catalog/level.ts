@@ -49,8 +49,8 @@ const levelOf = {
   "files tell when they were renewed": 3,
   /** Whatever else of a file changes, its bytes keep the version and the time of their deposit. */
   "files tell what brought their bytes": 3,
-  /** A noncurrent version keeps its own ACL when it is edited or restored. Before, it took that of the file it replaced. */
-  "a version keeps its visibility": 4,
+  /** Each folder has a row, and each name a history with delete markers and moves. The rules before that are in `released/`. */
+  "folders and histories are stored": 4,
   /** Changes of files may carry a second, earlier time, by which locks and ages are judged. */
   "commands have an expiry time": 4,
 } as const satisfies Readonly<Record<string, number>>;
@@ -69,4 +69,8 @@ export function knownLevel(level: number): number {
 /** Whether `rule` holds in a group of this level. */
 export function holdsAt(level: number, rule: Rule): boolean {
   return level >= levelOf[rule];
+}
+
+export function hasStoredModel(level: number): boolean {
+  return holdsAt(level, "folders and histories are stored");
 }

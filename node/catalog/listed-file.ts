@@ -55,7 +55,7 @@ const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
 
 const hasUsual = (cursor: RowCursor): boolean => fileExtras.find("hasUsualCount", cursor);
 const hasFurther = (cursor: RowCursor): boolean =>
-  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version"], cursor);
+  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
 /** The list of optional fields that most files have: their count is the usual one. */
 const onlyUsual = Buffer.of(0x92, 3, 0xc3);
 
@@ -156,6 +156,14 @@ export class ListedFile implements FileRecord {
 
   get s3Version(): FileRecord["s3Version"] {
     return this.#optional(hasFurther) === true ? this.#whole.s3Version : undefined;
+  }
+
+  get namedAt(): WallMs | undefined {
+    return this.#optional(hasFurther) === true ? this.#whole.namedAt : undefined;
+  }
+
+  get aclEpoch(): number | undefined {
+    return this.#whole.aclEpoch;
   }
 
   /** Whether there are attributes that its record shows. */

@@ -62,6 +62,15 @@ export function refuse(code: RefusalCode, detail: string): Outcome {
   return { type: "refused", code, detail };
 }
 
+export function refuseMissingFile(): Outcome {
+  return refuse("file-not-found", "there is no file of this name");
+}
+
+/** For a command that was made for level 3, and is decided after the level was raised. */
+export function refuseOutdatedCommand(): Outcome {
+  return refuse("no-quorum", "the cluster was upgraded during this request: ask again");
+}
+
 function matches(match: Match, tag: string | undefined): boolean {
   if (tag === undefined) return false;
   return match.type === "any" || match.tags.includes(tag);

@@ -1,7 +1,7 @@
 /**
  * The folders that clients show to everyone, each under a public name, which only one client has.
  *
- *   2A clientId      [[folder, its publication], …]     one row for each client that publishes any
+ *   2A clientId      [[folder, its publication], …]     up to level 3; later it is part of each folder's row
  *   2C public name   clientId
  */
 import type { Brand } from "../base/brand.ts";
@@ -68,7 +68,7 @@ const definitions: Definitions<PublicTerms> = {
   readsMarked: { number: 8, ...mark },
   blocks: { number: 10, ...beginnings }, // a command has another field 9
 };
-const terms = new OptionalFields(definitions);
+export const publicTerms = new OptionalFields(definitions);
 /** As a command has them. */
 export const changedTerms = orNull(definitions);
 
@@ -87,7 +87,7 @@ export function readOwner(view: CatalogView, name: PublicName): ClientId | undef
 }
 
 export function encodePublications(all: readonly Publication[]): Uint8Array {
-  return encodeFields(all.map((each) => [each.folder, terms.list(each)]));
+  return encodeFields(all.map((each) => [each.folder, publicTerms.list(each)]));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
@@ -95,7 +95,7 @@ export function decodePublications(value: Uint8Array): readonly Publication[] {
   return decodeFields(value, "catalog-damaged", "the public folders of a client", (list) =>
     listOf(list).map((each) => {
       const [folder, its] = fieldsOf(each, 2);
-      return { folder: textOf(folder, maxNameBytes), ...terms.readList(its) };
+      return { folder: textOf(folder, maxNameBytes), ...publicTerms.readList(its) };
     }),
   );
 }
@@ -111,7 +111,7 @@ export function changedPublications(
   });
 }
 
-function publicNameOf(value: unknown): PublicName {
+export function publicNameOf(value: unknown): PublicName {
   const name = parsePublicName(textOf(value, maxNameBytes));
   if (name === undefined) throw malformed("a public name", value);
   return name;

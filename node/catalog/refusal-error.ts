@@ -12,6 +12,7 @@ export function refusalError({ code, detail }: Extract<Outcome, { readonly type:
     case "replicas-out-of-range":
     case "unauthenticated":
     case "forbidden":
+    case "no-quorum":
     case "node-busy":
     case "node-not-found":
     case "already-a-member":

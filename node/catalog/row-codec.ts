@@ -36,6 +36,7 @@ import type {
   ClientTerms,
   Ending,
   FileRecord,
+  FolderTotals,
   FormerTotals,
   Holder,
   LastReport,
@@ -74,11 +75,22 @@ const clientTerms = new OptionalFields<ClientTerms>({
   hasRules: { number: 5, level: 3, write: (value) => value, read: markOf },
   former: { number: 6, level: 3, ...rowOf<FormerTotals>({ files: whole, bytes: whole }) },
   forgottenTo: { number: 7, level: 3, write: (value) => value, read: wholeOf },
+  versionBytes: { number: 8, level: 4, ...whole },
+  folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: whole, changedBy: same(logIndexOf) }) },
 });
 export const fileExtras = new OptionalFields<
   Pick<
     FileRecord,
-    "modifiedAt" | "attributes" | "hasUsualCount" | "origin" | "ended" | "earlier" | "renewedAt" | "s3Version"
+    | "modifiedAt"
+    | "attributes"
+    | "hasUsualCount"
+    | "origin"
+    | "ended"
+    | "earlier"
+    | "renewedAt"
+    | "s3Version"
+    | "namedAt"
+    | "aclEpoch"
   >
 >({
   modifiedAt: { number: 1, level: 2, write: (value) => value, read: wholeOf },
@@ -89,6 +101,8 @@ export const fileExtras = new OptionalFields<
   earlier: { number: 6, level: 3, ...many(rowOf<Stay>({ from: whole, to: whole, how: choice(endings) })) },
   ended: { number: 5, level: 3, ...rowOf<Ending>({ how: choice(endings), at: whole }) },
   s3Version: { number: 8, level: 3, ...choice(["own", "null", "over"]) },
+  namedAt: { number: 9, level: 4, ...whole },
+  aclEpoch: { number: 10, level: 4, ...whole },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

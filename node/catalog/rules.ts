@@ -1,5 +1,6 @@
 /**
- * What a client's folders say of the files in them: one row for each client that has rules.
+ * What a client's folders say of the files in them. From level 4 on they are part of each folder's row (`folders/folder.ts`);
+ * before, each client has one row with all of them:
  *
  *   28 clientId    [[folder, its rules], …] in the order of the folders, so that a longer one comes after those it lies in
  */
@@ -12,7 +13,6 @@ import { choice, type Field, rowOf, same, whole } from "./layouts.ts";
 import { isHidden, maxNameBytes } from "./names.ts";
 import { changedFolder, type Definitions, OptionalFields, type OrNull, orNull } from "./optional-fields.ts";
 import { Remembered } from "./remembered.ts";
-import { readClient } from "./tables.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "./types.ts";
 
 /** The rules for a file. Of each kind, that of the longest folder that has one decides. */
@@ -74,13 +74,13 @@ const definitions: Definitions<Rules> = {
   endUploadsMs: { number: 8, level, ...whole },
   lifecycle: { number: 10, level, ...same((value) => textOf(value, maxLifecycleLength)) },
 };
-const kinds = new OptionalFields(definitions);
+export const ruleKinds = new OptionalFields(definitions);
 /** As a command has them. */
 export const changedKinds = orNull(definitions);
 
 const remembered = new Remembered<readonly FolderRules[]>();
 
-/** All rules of a client. @throws {DepositoError} `catalog-damaged` */
+/** All rules of a client that has not been migrated to level 4. @throws {DepositoError} `catalog-damaged` */
 export function readRules(view: CatalogView, client: ClientRecord | undefined): readonly FolderRules[] {
   const value = client?.hasRules === true ? view.get(rulesKey(client.clientId)) : undefined;
   return value === undefined ? [] : remembered.of(value, () => decodeRules(value));
@@ -103,11 +103,6 @@ export function keepsOnlyVersions({ s3Versions, keepFormerMs }: Rules): boolean 
   return s3Versions !== undefined && keepFormerMs === forEverMs;
 }
 
-/** The same by the name alone, while the log decides. */
-export function rulesOf(view: CatalogView, { clientId, name }: Pick<FileRecord, "clientId" | "name">): FileRules {
-  return rulesFor(readRules(view, readClient(view, clientId)), name);
-}
-
 /**
  * The count of new bytes for which none is asked. One that was asked for the file before stays; what a rule has made of
  * it with the time ends with the old bytes.
@@ -121,21 +116,26 @@ export function usualCount(
   return rules.replicas ?? (rules.later === undefined ? standing?.replicas : undefined) ?? defaultReplicas;
 }
 
-/** `all` with the change of one folder's rules. The versions of S3 stay for ever where the folder does not say for how long. */
+/** `all` with the change of one folder's rules. */
 export function changedRules(all: readonly FolderRules[], folder: string, change: RulesChange): readonly FolderRules[] {
   const changed = changedFolder(all, folder, change, ({ folder: _, ...rules }) => Object.keys(rules).length > 0);
-  return changed.map((each) =>
-    each.s3Versions === undefined || each.keepFormerMs !== undefined ? each : { ...each, keepFormerMs: forEverMs },
-  );
+  return changed.map(withVersionsKept);
+}
+
+/** The versions of S3 stay for ever where the folder does not say for how long. */
+export function withVersionsKept<T extends Rules>(rules: T): T {
+  return rules.s3Versions === undefined || rules.keepFormerMs !== undefined
+    ? rules
+    : { ...rules, keepFormerMs: forEverMs };
 }
 
 /** All rules of a client, in a row and in a command. */
 export const rulesField: Field<readonly FolderRules[]> = {
-  write: (all) => all.map((each) => [each.folder, kinds.list(each)]),
+  write: (all) => all.map((each) => [each.folder, ruleKinds.list(each)]),
   read: (value) =>
     listOf(value).map((each) => {
       const [folder, its] = fieldsOf(each, 2);
-      return { folder: textOf(folder, maxNameBytes), ...kinds.readList(its) };
+      return { folder: textOf(folder, maxNameBytes), ...ruleKinds.readList(its) };
     }),
 };
 

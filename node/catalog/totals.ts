@@ -144,9 +144,12 @@ function addToNode(totals: NodeTotals = noNodeTotals, change: NodeTotals, sign: 
 }
 
 /** What one file adds to the counters of its client. */
-export function clientTotalsOf({ blob, replicas, ended }: FileRecord): ClientTotals {
-  if (ended !== undefined) return { ...noClientTotals, former: { files: 1, bytes: blob.sizeBytes } };
-  return { files: 1, bytes: blob.sizeBytes, replicaBytes: blob.sizeBytes * replicas };
+export function clientTotalsOf({ blob, replicas, ended, s3Version, namedAt }: FileRecord): ClientTotals {
+  const bytes = blob.sizeBytes;
+  if (ended === undefined) return { files: 1, bytes, replicaBytes: bytes * replicas };
+  // Level 3 has no such counter, so a version joins it when it is migrated.
+  const isCounted = namedAt !== undefined && (s3Version === "own" || s3Version === "null");
+  return { ...noClientTotals, former: { files: 1, bytes }, ...(isCounted && { versionBytes: bytes }) };
 }
 
 /** Left out where there are none, as in the row of the client. */
@@ -185,5 +188,8 @@ export function addToClient(totals: ClientTotals = noClientTotals, change: Clien
     bytes: totals.bytes + sign * change.bytes,
     replicaBytes: totals.replicaBytes + sign * change.replicaBytes,
     ...formerSum(totals.former, change.former, sign),
+    ...((totals.versionBytes ?? change.versionBytes) !== undefined && {
+      versionBytes: (totals.versionBytes ?? 0) + sign * (change.versionBytes ?? 0) || undefined,
+    }),
   };
 }

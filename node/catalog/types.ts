@@ -13,6 +13,7 @@ import type {
 } from "../base/ids.ts";
 import type { Configuration } from "../raft/types.ts";
 import type { FileAttributes } from "./attributes.ts";
+import type { Marker } from "./history/entries.ts";
 import type { FileName } from "./names.ts";
 
 export type * from "./command-types.ts";
@@ -30,12 +31,22 @@ export interface ClientTerms {
   readonly sealedSecret?: Uint8Array | undefined;
   /** When its first key was last used, to the hour. */
   readonly usedAt?: WallMs | undefined;
-  /** Set while any of its folders has rules (`rules.ts`), which then have a row. */
+  /** Up to level 3: set while any of its folders has rules (`rules.ts`), which then have a row. */
   readonly hasRules?: true | undefined;
   /** Its former versions, which are in no other counter. */
   readonly former?: FormerTotals | undefined;
-  /** Up to when files were removed of which the group has given up the last version: which names they had is not known any more. */
+  /** The bytes of those among them that S3 lists, which are never evicted and so count for the quota. */
+  readonly versionBytes?: number | undefined;
+  /** Up to when level 3 evicted deleted files without a trace: which names they had is not known. */
   readonly forgottenTo?: WallMs | undefined;
+  /** Set once it has had a folder with a row (`folders/folder.ts`). */
+  readonly folders?: FolderTotals | undefined;
+}
+
+export interface FolderTotals {
+  readonly count: number;
+  /** The last entry that changed one. */
+  readonly changedBy: LogIndex;
 }
 
 export interface FormerTotals {
@@ -103,7 +114,7 @@ export interface FileRecord {
   readonly renewedAt?: WallMs | undefined;
   /** Left out where the record has not changed since; see `originOf`. */
   readonly origin?: Origin | undefined;
-  /** When these very bytes were the file before, where they were brought back since; the latest ones. */
+  /** Up to level 3: when these very bytes were the file before, where they were brought back since. */
   readonly earlier?: readonly Stay[] | undefined;
   /**
    * How S3 names this content among the versions of its name: by an id `own` to it, which is that of its blob, or as the `null` version, which was
@@ -111,8 +122,12 @@ export interface FileRecord {
    * does not show it then, nor a former version of which this is left out.
    */
   readonly s3Version?: "own" | "null" | "over" | undefined;
-  /** Of a former version (`former-versions.ts`). */
+  /** Of a noncurrent version (`history/entries.ts`). */
   readonly ended?: Ending | undefined;
+  /** Since when its name has had a file without a break; a current version leaves it out if that is `createdAt`. */
+  readonly namedAt?: WallMs | undefined;
+  /** The epoch in which its ACL was made public (`visibility.ts`). */
+  readonly aclEpoch?: number | undefined;
   /** In placement order. There may be more than `replicas`: some keep theirs until others have one (`holders.ts`). */
   readonly holders: readonly Holder[];
 }
@@ -215,9 +230,23 @@ export interface DecisionContext {
   readonly configuration: Configuration;
 }
 
+/** Who proved a command. The log finds that by the key, so no proposer can forget it. */
+export interface Actor {
+  /** A key with any limit: it never causes an eviction. */
+  readonly isLimited: boolean;
+  readonly mayOnlyAdd: boolean;
+}
+
+/** Where in the log, and by whom, a file is changed. */
+export interface FileContext {
+  readonly index: LogIndex;
+  readonly actor: Actor;
+}
+
 /** The result of `decide`: replicated data, the same on every node. */
 export type Outcome =
-  | { readonly type: "done" }
+  /** `marker`: the delete marker of S3 that a removal has left. */
+  | { readonly type: "done"; readonly marker?: Marker }
   | { readonly type: "deposited"; readonly how: DepositOutcome; readonly record: FileRecord }
   | { readonly type: "edited"; readonly record: FileRecord }
   /** The file does not have identical bytes, so the door must store them. */
@@ -238,7 +267,7 @@ export type DepositOutcome = "created" | "replaced" | "replicas-changed" | "unch
 
 export type RefusalCode =
   | Extract<ErrorCode, "precondition-failed" | "file-not-found" | "replicas-out-of-range" | "unauthenticated">
-  | Extract<ErrorCode, "forbidden">
+  | Extract<ErrorCode, "forbidden" | "no-quorum">
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
   | "behind-fence" // a named copy may be collected already: deposit again
@@ -263,6 +292,7 @@ export interface ClientTotals {
   /** Sum of size × wanted replicas. */
   readonly replicaBytes: number;
   readonly former?: FormerTotals | undefined;
+  readonly versionBytes?: number | undefined;
 }
 
 /** Totals over all files, and over the replicas of each node that has any; kept as the log is applied. */

@@ -4,6 +4,7 @@
  * earlier: both err towards keeping files.
  */
 import type { Clock } from "../base/clock.ts";
+import { fileTypes } from "../catalog/command-layouts.ts";
 import type { Command, FileCommand, WallMs } from "../catalog/types.ts";
 import type { Gossip, Replication } from "./types.ts";
 
@@ -53,6 +54,6 @@ export function withLaterStamps<C extends Command>(command: C, laterMs: WallMs):
   const stamped = (change: FileCommand): FileCommand =>
     laterMs - change.at < toleratedMs ? change : { ...change, at: laterMs, expiryAt: change.at };
   if (command.type === "batch") return { ...command, commands: command.commands.map(stamped) };
-  const isOfFile = command.type === "deposit" || command.type === "edit" || command.type === "remove";
-  return isOfFile ? (stamped(command) as C) : command;
+  const isOfFile = fileTypes.some((type) => type === command.type);
+  return isOfFile ? (stamped(command as FileCommand) as C) : command;
 }

@@ -1,9 +1,9 @@
-import { refuseByClient } from "./decide-client.ts";
-import type { Draft } from "./draft.ts";
-import { refuse } from "./preconditions.ts";
-import { changedPublications, readOwner, readPublications } from "./publications.ts";
-import { readClient } from "./tables.ts";
-import type { Command, Outcome } from "./types.ts";
+import { refuseByClient } from "../decide-client.ts";
+import type { Draft } from "../draft.ts";
+import { refuse } from "../preconditions.ts";
+import { changedPublications, readOwner, readPublications } from "../publications.ts";
+import { readClient } from "../tables.ts";
+import type { Command, Outcome } from "../types.ts";
 
 /** Changes what everyone may do in a folder. The first client that asks for a public name has it. */
 export function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {

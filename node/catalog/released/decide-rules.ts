@@ -1,10 +1,10 @@
-import { refuseByClient } from "./decide-client.ts";
-import type { Draft } from "./draft.ts";
-import { refuse } from "./preconditions.ts";
-import { refuseByCount } from "./replica-count.ts";
-import { changedRules, markOfRules, readRules } from "./rules.ts";
-import { readClient, readMembers } from "./tables.ts";
-import type { Command, Outcome } from "./types.ts";
+import { refuseByClient } from "../decide-client.ts";
+import type { Draft } from "../draft.ts";
+import { refuse } from "../preconditions.ts";
+import { refuseByCount } from "../replica-count.ts";
+import { changedRules, markOfRules, readRules } from "../rules.ts";
+import { readClient, readMembers } from "../tables.ts";
+import type { Command, Outcome } from "../types.ts";
 
 /** Changes the rules of one folder. What follows for the files that are there is ordered by the leader. */
 export function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rules" }>): Outcome {

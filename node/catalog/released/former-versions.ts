@@ -1,19 +1,15 @@
 /**
- * A file that is replaced or removed stays as a former version, where a rule of its folder keeps these: its row moves to
- * a hidden name, and so do the rows of its blob, with all replicas. So it is repaired, verified, moved and counted like
- * any other file, and has an end when that name is removed.
- *
- *   30 clientId name                         the file                  ──► 30 clientId U+0001 former/ name NUL version
- *   32 clientId name                         the version that S3 calls `null`, where that is a former one
- *   34 clientId endedAt blobId               when it ended: the oldest of a client come first
+ * Noncurrent versions up to level 3, which stores no delete markers and no moves. A file that is replaced or removed moves to a
+ * hidden name, if a rule of its folder keeps it.
  */
-import type { Draft } from "./draft.ts";
-import { originOf } from "./file-changes.ts";
-import { type CommandTime, expiryTime, isLocked } from "./locks.ts";
-import { formerName } from "./names.ts";
-import { type FileRules, type Rules, rulesOf } from "./rules.ts";
-import { readFormerNull } from "./tables.ts";
-import type { Ending, FileRecord } from "./types.ts";
+import type { Draft } from "../draft.ts";
+import { originOf } from "../file-changes.ts";
+import { rulesOf } from "../folders/lookup.ts";
+import { type CommandTime, expiryTime, isLocked } from "../locks.ts";
+import { formerName } from "../names.ts";
+import type { FileRules, Rules } from "../rules.ts";
+import { readFormerNull } from "../tables.ts";
+import type { Ending, FileRecord } from "../types.ts";
 
 /** Ends a file that is removed. */
 export function endFile(draft: Draft, standing: FileRecord, how: Ending["how"], time: CommandTime): void {
@@ -54,7 +50,7 @@ function endFormerNull(draft: Draft, { clientId, name }: Pick<FileRecord, "clien
 }
 
 /** For how many milliseconds a file stays that has ended, or would end now; 0: it is gone at once, unless it is locked. */
-export function keptFor(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
+function keptFor(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
   const mark = ended === undefined ? (s3Version ?? markOfNext(rules)) : s3Version;
   return (mark === "own" || mark === "null" ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
 }

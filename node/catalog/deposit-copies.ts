@@ -1,0 +1,132 @@
+/** What deposits have in common at every level: the copies that they bring, and how they compare with the file that is there. */
+import type { ReplicaCount } from "../base/ids.ts";
+import type { Draft } from "./draft.ts";
+import { agesFrom } from "./file-changes.ts";
+import { growHolders } from "./holders.ts";
+import { holdsAt } from "./level.ts";
+import { memberInLife } from "./members.ts";
+import { refuse } from "./preconditions.ts";
+import { enoughCopies } from "./replica-count.ts";
+import type { Rules } from "./rules.ts";
+import { readFile } from "./tables.ts";
+import type {
+  BlobFacts,
+  CommandOf,
+  Copy,
+  DepositOutcome,
+  FileRecord,
+  Group,
+  Holder,
+  MemberRecord,
+  Outcome,
+  WallMs,
+} from "./types.ts";
+
+export type Deposit = CommandOf<"deposit">;
+export type DepositWithBytes = Deposit & { readonly blobId: BlobFacts["blobId"] };
+
+export const defaultContentType = "application/octet-stream";
+
+/** Without a rule that goes by age, a file's row is rewritten for its age no more often than this. */
+const renewedEveryMs = 3_600_000;
+
+/** Deposited again, a file is young again for the rules that go by its age, also for those that come later. */
+export function renewed({ removeAfterMs = 0, later }: Rules, at: WallMs, record: FileRecord): FileRecord {
+  const goesByAge = removeAfterMs > 0 || later !== undefined;
+  return at > agesFrom(record) + (goesByAge ? 0 : renewedEveryMs) ? { ...record, renewedAt: at } : record;
+}
+
+/** The holders of a file with the deposit's copies; a refusal if those are too few, or may be collected already. */
+export function placeCopies(
+  deposit: DepositWithBytes,
+  replicas: ReplicaCount,
+  members: readonly MemberRecord[],
+): readonly Holder[] | Outcome {
+  const copies = usableCopies(deposit, members);
+  const refusal = refuseByCopies(copies, members) ?? refuseTooFew(deposit, copies, replicas, members);
+  if (refusal !== undefined) return refusal;
+  const present = copies
+    .slice(0, replicas)
+    .map(({ node, staged }): Holder => ({ node, state: "present", staged, yielding: false }));
+  return growHolders(present, replicas, { ranking: deposit.ranking, members, lane: "repair" });
+}
+
+/** Has the deposit's copies on other nodes than `holders` deleted now, and not with the next garbage collection. */
+export function discardCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
+  const { clientId, name } = deposit;
+  for (const { node } of usableCopies(deposit, draft.group.members))
+    if (!holders.some((holder) => holder.node === node))
+      draft.putTask({ node, blob: factsOf(deposit), clientId, name, state: "doomed" });
+}
+
+export function refuseByUpload(draft: Draft, { clientId, completes }: Deposit): Outcome | undefined {
+  if (completes === undefined || readFile(draft, clientId, completes.name) !== undefined) return undefined;
+  return refuse("file-not-found", "the upload was completed or aborted meanwhile");
+}
+
+/** A file whose type changes is another one to its readers. */
+export function changeOf(before: FileRecord, after: FileRecord): DepositOutcome {
+  if (after.version === before.version) return "unchanged";
+  return after.replicas === before.replicas ? "replaced" : "replicas-changed";
+}
+
+/** Copies that must not be named any more, for they may be collected already. */
+function refuseByCopies(copies: readonly Copy[], members: readonly MemberRecord[]): Outcome | undefined {
+  if (copies.length === 0) return refuse("behind-fence", "no copy lies on a node that stays: deposit again");
+  for (const { node, staged } of copies) {
+    const collectionFence = members.find(({ id }) => id === node)?.collectionFence ?? 0;
+    if (staged <= collectionFence)
+      return refuse(
+        "behind-fence",
+        `the copy ${staged} on ${node} may be deleted, up to ${collectionFence}: deposit again`,
+      );
+  }
+  return undefined;
+}
+
+/**
+ * A door makes enough copies. But where it was given no count, the one that stood when it began may have been raised
+ * since; and nodes that made one may have left.
+ */
+function refuseTooFew(
+  deposit: Deposit,
+  copies: readonly Copy[],
+  replicas: number,
+  members: readonly MemberRecord[],
+): Outcome | undefined {
+  const areAllUsable = copies.length === deposit.copies.length;
+  if (deposit.replicas !== undefined && areAllUsable) return undefined;
+  if (copies.length >= enoughCopies(replicas, members)) return undefined;
+  return refuse("too-few-copies", `${copies.length} copies are too few for ${replicas} replicas: deposit again`);
+}
+
+/**
+ * Those on nodes that keep them: a leaving node gets no new row, and an earlier incarnation of one has nothing any more. A copy on a
+ * node that began to be drained meanwhile is as good as any until others are made; it comes last.
+ */
+function usableCopies(deposit: Deposit, members: readonly MemberRecord[]): readonly Copy[] {
+  const on = (state: MemberRecord["state"]) =>
+    deposit.copies.filter(({ node, life }) => memberInLife(members, node, life)?.state === state);
+  return [...on("member"), ...on("draining")];
+}
+
+export function bringsBytes(deposit: Deposit): deposit is DepositWithBytes {
+  return deposit.blobId !== undefined;
+}
+
+/** Whether the copies that were just made take the place of those that are there. */
+export function renews(deposit: Deposit, { blob, replicas }: FileRecord, { members, level }: Group): boolean {
+  if (!bringsBytes(deposit)) return false;
+  if (deposit.renews === blob.blobId) return true;
+  const copies = usableCopies(deposit, members);
+  const areEnough = copies.length >= enoughCopies(deposit.replicas ?? replicas, members);
+  return holdsAt(level, "bytes that came are kept") && areEnough && refuseByCopies(copies, members) === undefined;
+}
+
+export function hasBytes({ blob }: FileRecord, { sizeBytes, sha256 }: Deposit): boolean {
+  return blob.sizeBytes === sizeBytes && blob.sha256 === sha256;
+}
+
+export function factsOf({ blobId, sizeBytes, sha256 }: DepositWithBytes): BlobFacts {
+  return { blobId, sizeBytes, sha256 };
+}

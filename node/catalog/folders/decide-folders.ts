@@ -1,0 +1,148 @@
+/** The commands that change the settings of folders, from level 4 on. */
+import type { ClientId, LogIndex } from "../../base/ids.ts";
+import { refuseByClient } from "../decide-client.ts";
+import { refuseDestruction } from "../destruction.ts";
+import type { Draft } from "../draft.ts";
+import type { FileName } from "../names.ts";
+import { refuse } from "../preconditions.ts";
+import { type PublicationChange, type PublicTerms, readOwner } from "../publications.ts";
+import { migrateBucket } from "../released/migrate.ts";
+import { refuseByCount } from "../replica-count.ts";
+import { markOfRules, type Rules, withVersionsKept } from "../rules.ts";
+import { readClient, readFile, readMembers } from "../tables.ts";
+import type { Command, CommandOf, Outcome } from "../types.ts";
+import { exposes } from "../visibility.ts";
+import { bucketOf, type Folder, patched } from "./folder.ts";
+import { foldersIn, readFolder, rulesIn } from "./lookup.ts";
+import { putFolder } from "./write.ts";
+
+export type FolderCommand = Extract<
+  Command,
+  {
+    readonly type:
+      | "set-rules"
+      | "set-publication"
+      | "set-bucket"
+      | "set-bucket-rules"
+      | "create-bucket"
+      | "delete-bucket";
+  }
+>;
+
+/** The rows to write, or why none is. */
+type Decision = readonly Folder[] | Outcome;
+
+export function decideFolders(draft: Draft, index: LogIndex, command: FolderCommand): Outcome {
+  const { clientId, folder } = command;
+  const decision = refuseByClient(readClient(draft, clientId), command) ?? decisionOf(draft, index, command);
+  if ("type" in decision) return decision;
+  migrateBucket(draft, index, clientId, bucketOf(folder));
+  for (const each of decision) putFolder(draft, index, clientId, each);
+  // The empty file that earlier releases made for a bucket goes with it.
+  const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
+  if (marker) draft.changeFile(marker, undefined);
+  return { type: "done" };
+}
+
+function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Decision {
+  const before = readFolder(draft, command.clientId, command.folder) ?? { prefix: command.folder };
+  switch (command.type) {
+    case "set-rules":
+      return setRules(draft, before, command);
+    case "set-bucket-rules":
+      return setBucketRules(draft, command);
+    case "set-publication": {
+      const { type: _, clientId, folder: __, provenBy: ___, keepsAnswer: ____, blocks: _____, ...change } = command;
+      return change.name === null ? unpublish(draft, clientId, before) : publish(draft, index, before, change);
+    }
+    case "set-bucket": {
+      const { createdAt = command.at } = before;
+      return [{ ...before, createdAt, settings: patched(before.settings, command.change) }];
+    }
+    case "create-bucket":
+      return createBucket(draft, index, command);
+    case "delete-bucket":
+      return deleteBucket(draft, index, before, command);
+  }
+}
+
+function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">): Decision {
+  const { type: _, clientId: __, folder: ___, provenBy: ____, keepsAnswer: _____, ...change } = command;
+  const members = readMembers(draft);
+  const rules = patched<Rules>(before.rules, change);
+  return (
+    refuseByCount(change.replicas ?? undefined, members) ??
+    refuseByCount(change.later?.replicas, members) ??
+    refuseLocksWithoutVersions(rules) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
+  );
+}
+
+function refuseLocksWithoutVersions({ hasLocks, s3Versions }: Rules = {}): Outcome | undefined {
+  if (hasLocks !== true || s3Versions === "enabled") return undefined;
+  return refuse("forbidden", "object lock needs versioning to be enabled, and to stay so");
+}
+
+/** A lifecycle configuration is the rules of several folders, which change together. */
+function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
+  const before = foldersIn(draft, clientId, folder);
+  if (markOfRules(rulesIn(before)) !== seen)
+    return refuse("precondition-failed", "the rules were changed meanwhile: read them again");
+  const after = new Map<string, Folder>(before.map((each) => [each.prefix, { ...each, rules: undefined }]));
+  for (const { folder: prefix, ...its } of rules) {
+    if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
+    after.set(prefix, { ...after.get(prefix), prefix, rules: its });
+  }
+  return [...after.values()];
+}
+
+/** The first client that asks for a public name has it. */
+function publish(draft: Draft, index: LogIndex, before: Folder, change: PublicationChange): Decision {
+  const { name } = change;
+  if (typeof name === "string" && name !== before.publication?.name && readOwner(draft, name) !== undefined)
+    return refuse("precondition-failed", `the public name ${name} is taken`);
+  const { name: kept, ...access }: Partial<PublicTerms> = patched<PublicTerms>(before.publication, change) ?? {};
+  // Where nothing is public any more, the name is free again.
+  const publication = kept === undefined || Object.keys(access).length === 0 ? undefined : { name: kept, ...access };
+  if (publication?.readsMarked !== true) return [{ ...before, publication, aclEpoch: undefined }];
+  return [{ ...before, publication, aclEpoch: before.publication?.readsMarked === true ? before.aclEpoch : index }];
+}
+
+/** Afterwards nothing in the folder is public, so this ends the publications below it too. */
+function unpublish(draft: Draft, clientId: ClientId, { prefix }: Folder): Decision {
+  const published = foldersIn(draft, clientId, bucketOf(prefix)).filter(({ publication }) => publication !== undefined);
+  const above = published.find((each) => !each.prefix.startsWith(prefix) && exposes(each, prefix));
+  if (above !== undefined)
+    return refuse("forbidden", `${prefix} is public because ${above.prefix} is: unpublish that, or move the files out`);
+  return published
+    .filter((each) => each.prefix.startsWith(prefix))
+    .map((each) => ({ ...each, publication: undefined, aclEpoch: undefined }));
+}
+
+/** A bucket that has settings already stays as it is. */
+function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-bucket">): Decision {
+  const { clientId, folder: prefix, at, settings, hasLocks, listedAs } = command;
+  if (foldersIn(draft, clientId, prefix).length > 0) return [];
+  const rules = hasLocks && withVersionsKept({ s3Versions: "enabled", hasLocks });
+  const bucket: Folder = { prefix, createdAt: at, settings, rules };
+  return listedAs === undefined ? [bucket] : publish(draft, index, bucket, { name: listedAs, isListedByAcl: true });
+}
+
+/**
+ * `decide` cannot scan a bucket, so the proposer does. Without `emptyAt` the command only marks the bucket, and every arrival
+ * removes the mark. If the mark from before the scan is still there, the bucket is still empty.
+ */
+function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: CommandOf<"delete-bucket">): Decision {
+  const { clientId, folder, emptyAt } = command;
+  if (emptyAt === undefined) return [{ ...bucket, unchangedSince: bucket.unchangedSince ?? index }];
+  const rows = foldersIn(draft, clientId, folder);
+  const marker = markerFile(draft, command);
+  if (rows.length === 0 && marker === undefined) return [];
+  if ((bucket.unchangedSince ?? Number.POSITIVE_INFINITY) > emptyAt)
+    return refuse("precondition-failed", "the bucket is not empty: something has arrived in it meanwhile");
+  return (marker && refuseDestruction(marker, command)) ?? rows.map(({ prefix }) => ({ prefix }));
+}
+
+function markerFile(draft: Draft, { clientId, folder }: CommandOf<"delete-bucket">) {
+  const file = folder === "" ? undefined : readFile(draft, clientId, folder as FileName);
+  return file?.blob.sizeBytes === 0 ? file : undefined;
+}

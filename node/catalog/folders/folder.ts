@@ -1,0 +1,122 @@
+/**
+ * The settings of a folder, which are one row. A folder is a prefix of names, usually with `/` at its end. A bucket is a
+ * top-level folder, and exists while it has a row, a row below it, or a file.
+ *
+ *   2D clientId prefix    rules, publication, bucket settings
+ *   2E clientId bucket    the prefixes with rows in that bucket; with an empty bucket, those without a `/`
+ *
+ * `decide` reads single rows only, so the second table is how it finds the folders over a name.
+ */
+import type { LogIndex } from "../../base/ids.ts";
+import { decodeFields, encodeFields, listOf, markOf, textOf } from "../fields.ts";
+import { choice, logIndex, many, same, whole } from "../layouts.ts";
+import { maxAttributeLength } from "../limits.ts";
+import { maxNameBytes } from "../names.ts";
+import { type Definitions, OptionalFields, type OrNull, orNull } from "../optional-fields.ts";
+import { type PublicTerms, publicTerms } from "../publications.ts";
+import { type Rules, ruleKinds } from "../rules.ts";
+import type { WallMs } from "../types.ts";
+
+/** What blocks a bucket from becoming public, by S3's names. */
+export const publicBlocks = [
+  "BlockPublicAcls",
+  "IgnorePublicAcls",
+  "BlockPublicPolicy",
+  "RestrictPublicBuckets",
+] as const;
+export type PublicBlock = (typeof publicBlocks)[number];
+
+export const ownerships = ["BucketOwnerEnforced", "BucketOwnerPreferred", "ObjectWriter"] as const;
+export type Ownership = (typeof ownerships)[number];
+
+/** Amazon's limit for a CORS configuration. */
+export const maxCorsLength = 65_536;
+
+/** What S3 keeps for a bucket besides its rules and its publication. */
+export interface BucketSettings {
+  readonly tags?: Readonly<Record<string, string>> | undefined;
+  /** The CORS rules as JSON; only the S3 API reads them. */
+  readonly cors?: string | undefined;
+  readonly ownership?: Ownership | undefined;
+  /** Empty where a configuration was put that blocks nothing. */
+  readonly blocks?: readonly PublicBlock[] | undefined;
+  /** Versioning was suspended without ever being enabled. That changes nothing but the status that S3 reports. */
+  readonly isSuspended?: true | undefined;
+}
+export type BucketChange = OrNull<BucketSettings>;
+
+export interface Folder {
+  readonly prefix: string;
+  readonly rules?: Rules | undefined;
+  readonly publication?: PublicTerms | undefined;
+  /** The entry that turned public ACLs on; left out if that was before level 4. See `visibility.ts`. */
+  readonly aclEpoch?: LogIndex | undefined;
+  /** Set where the bucket was created, or given settings, by S3. */
+  readonly createdAt?: WallMs | undefined;
+  readonly settings?: BucketSettings | undefined;
+  /** The entry since which nothing has arrived in a bucket that is about to be deleted. */
+  readonly unchangedSince?: LogIndex | undefined;
+}
+
+const level = 4;
+const text = (maxLength: number) => same((value) => textOf(value, maxLength));
+const pairs = many(many(text(maxAttributeLength)));
+const settingDefinitions: Definitions<BucketSettings> = {
+  tags: {
+    number: 1,
+    level,
+    write: (tags) => pairs.write(Object.entries(tags)),
+    read: (value) => Object.fromEntries(pairs.read(value).map(([name = "", tag = ""]) => [name, tag])),
+  },
+  cors: { number: 2, level, ...text(maxCorsLength) },
+  ownership: { number: 3, level, ...choice(ownerships) },
+  blocks: { number: 4, level, ...many(choice(publicBlocks)) },
+  isSuspended: { number: 5, level, ...same(markOf) },
+};
+
+/** A value that consists of optional fields, as one field of a row or a command. */
+export function nested<T extends object>(fields: OptionalFields<T>) {
+  return { level, write: (value: T) => fields.list(value), read: (value: unknown) => fields.readList(value) };
+}
+
+export const bucketSettingsField = nested(new OptionalFields(settingDefinitions));
+export const bucketChangeField = nested(new OptionalFields(orNull(settingDefinitions)));
+
+const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
+  rules: { number: 1, ...nested(ruleKinds) },
+  publication: { number: 2, ...nested(publicTerms) },
+  aclEpoch: { number: 3, level, ...logIndex },
+  createdAt: { number: 4, level, ...whole },
+  settings: { number: 5, ...bucketSettingsField },
+  unchangedSince: { number: 6, level, ...logIndex },
+});
+
+/** Undefined: nothing is set, so the folder has no row. */
+export function encodeFolder(folder: Folder): Uint8Array | undefined {
+  const fields = folderFields.list(folder);
+  return fields.length === 0 ? undefined : encodeFields(fields);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeFolder(prefix: string, value: Uint8Array): Folder {
+  return decodeFields(value, "catalog-damaged", "a folder", (fields) => ({ prefix, ...folderFields.readList(fields) }));
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodePrefixes(value: Uint8Array): readonly string[] {
+  return decodeFields(value, "catalog-damaged", "the folders of a bucket", (fields) =>
+    listOf(fields).map((prefix) => textOf(prefix, maxNameBytes)),
+  );
+}
+
+/** The top-level folder that a name or prefix lies in, with its `/`; empty if it has no `/`. */
+export function bucketOf(name: string): string {
+  return name.slice(0, name.indexOf("/") + 1);
+}
+
+/** `before` with `change`, in which null removes a field; undefined if no field is left. */
+export function patched<T extends object>(before: T | undefined, change: OrNull<T>): T | undefined {
+  const given = Object.entries(change).filter(([, value]) => value !== undefined);
+  const fields = Object.entries({ ...before, ...Object.fromEntries(given) }).filter(([, value]) => value !== null);
+  return fields.length === 0 ? undefined : (Object.fromEntries(fields) as T);
+}

@@ -1,0 +1,55 @@
+/** Finds single entries of a history. @throws {DepositoError} `catalog-damaged` */
+import type { ClientId, Version } from "../../base/ids.ts";
+import { originOf } from "../file-changes.ts";
+import { type FileName, formerName, nameBefore } from "../names.ts";
+import { readFile } from "../tables.ts";
+import type { CatalogView, FileRecord } from "../types.ts";
+import { type EntryRef, type HistoryEntry, readEvent } from "./entries.ts";
+
+export function entryOf(record: FileRecord): Extract<HistoryEntry, { type: "version" }> {
+  return { type: "version", name: nameBefore(record.name) ?? record.name, position: originOf(record).version, record };
+}
+
+/** The version at that position, current or not. */
+export function readVersionAt(
+  view: CatalogView,
+  clientId: ClientId,
+  name: FileName,
+  position: Version,
+): FileRecord | undefined {
+  const current = readFile(view, clientId, name);
+  if (current !== undefined && originOf(current).version === position) return current;
+  return readFile(view, clientId, formerName(name, position));
+}
+
+export function readEntry(
+  view: CatalogView,
+  clientId: ClientId,
+  name: FileName,
+  ref: EntryRef,
+): HistoryEntry | undefined {
+  if (ref.type !== "version") return readEvent(view, clientId, name, ref);
+  const record = readVersionAt(view, clientId, name, ref.position);
+  return record && entryOf(record);
+}
+
+/** A version is followed through so many moves and reverts. */
+const mostMoves = 1000;
+
+/** The version that a name held at a position, wherever it is now. Undefined: it is not kept, or has been where `mayFollow` is false. */
+export function followMoves(
+  view: CatalogView,
+  clientId: ClientId,
+  from: { readonly name: FileName; readonly position: Version },
+  mayFollow: (name: FileName) => boolean,
+): FileRecord | undefined {
+  let at: typeof from | undefined = from;
+  for (let moves = 0; at !== undefined && moves <= mostMoves && mayFollow(at.name); moves++) {
+    const { name, position }: typeof from = at;
+    const record = readVersionAt(view, clientId, name, position);
+    if (record !== undefined) return record;
+    const event = readEvent(view, clientId, name, { type: "moved", position });
+    at = event?.type === "moved" ? event.to : undefined;
+  }
+  return undefined;
+}

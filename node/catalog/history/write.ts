@@ -1,0 +1,177 @@
+/** How entries join a history and leave it. The rows that point at delete markers and moves are kept in step here. */
+import { type ClientId, type LogIndex, version } from "../../base/ids.ts";
+import type { Draft } from "../draft.ts";
+import { encodeFields } from "../fields.ts";
+import { originOf } from "../file-changes.ts";
+import { countPresent } from "../holders.ts";
+import { endingKey, markersKey } from "../keys.ts";
+import { type CommandTime, expiryTime, isLocked } from "../locks.ts";
+import { type FileName, formerName, nameBefore } from "../names.ts";
+import type { FileRules } from "../rules.ts";
+import { readFormerNull } from "../tables.ts";
+import type { Ending, FileRecord, WallMs } from "../types.ts";
+import {
+  encodeEvent,
+  encodeEventEnding,
+  type HistoryEvent,
+  keptFor,
+  keyOfEvent,
+  type Marker,
+  type MarkerPositions,
+  namedAtOf,
+  newEventId,
+  readEvent,
+  readMarkerPositions,
+} from "./entries.ts";
+
+/** A change of one name. */
+export interface NameChange {
+  readonly index: LogIndex;
+  readonly clientId: ClientId;
+  readonly name: FileName;
+  readonly rules: FileRules;
+  readonly time: CommandTime;
+  /** It destroys no version: it is a revert, or its key may only add. */
+  readonly mustKeep: boolean;
+}
+
+/** Replaces `before` by `after` at one position; undefined is no event. */
+export function changeEvent(draft: Draft, before: HistoryEvent | undefined, after: HistoryEvent | undefined): void {
+  const event = after ?? before;
+  if (event === undefined) return;
+  const { clientId, name, position } = event;
+  draft.write(keyOfEvent(clientId, name, event), after && encodeEvent(after), before === undefined);
+  // A millisecond later than the version that it ended, so that this expires first.
+  draft.write(endingKey(clientId, event.at + 1, event.id), after && encodeEventEnding(after), before === undefined);
+  if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
+  const { latest, null: ofNull } = readMarkerPositions(draft, clientId, name);
+  const unlessThis = (other: typeof latest) => (other === position ? undefined : other);
+  const isListed = after?.s3Version === "own" || after?.s3Version === "null";
+  putMarkerPositions(draft, event, {
+    latest: isListed ? latest : unlessThis(latest),
+    null: after?.s3Version === "null" ? position : unlessThis(ofNull),
+  });
+}
+
+/** The marker is what S3 finds under its name from now on. */
+export function makeLatest(draft: Draft, marker: Marker): void {
+  const positions = readMarkerPositions(draft, marker.clientId, marker.name);
+  putMarkerPositions(draft, marker, { ...positions, latest: marker.position });
+}
+
+function putMarkerPositions(draft: Draft, { clientId, name }: HistoryEvent, positions: MarkerPositions): void {
+  const isEmpty = positions.latest === undefined && positions.null === undefined;
+  draft.write(markersKey(clientId, name), isEmpty ? undefined : encodeFields([positions.latest, positions.null]));
+}
+
+/** What the current version becomes when it is replaced or deleted; undefined: it is destroyed. */
+export function asNoncurrent(change: NameChange, current: FileRecord, how: Ending["how"]): FileRecord | undefined {
+  const { rules, time } = change;
+  const s3Version = markOnceNoncurrent(change, current);
+  const isKept = keptFor(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
+  // A disk with the bytes of a locked version may still come back.
+  if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
+  return {
+    ...current,
+    name: formerName(current.name, originOf(current).version),
+    ended: { how, at: endTimeOf(current, time) },
+    namedAt: namedAtOf(current),
+    s3Version,
+  };
+}
+
+/** How S3 names the current version once it is noncurrent. While versioning is suspended, what follows replaces `null`. */
+export function markOnceNoncurrent(change: Omit<NameChange, "index">, current: FileRecord): FileRecord["s3Version"] {
+  const { s3Versions } = change.rules;
+  if (current.s3Version === "own") return "own";
+  return s3Versions && (s3Versions === "enabled" ? "null" : markOfReplacedNull(change, current));
+}
+
+/** It joins the undo history. If it must outlive that, it stays a version of S3, under the id of its blob. */
+function markOfReplacedNull({ rules, time, mustKeep }: Omit<NameChange, "index">, file: FileRecord): "own" | "over" {
+  return (mustKeep && keptFor(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
+}
+
+/** Replaces the current version by `noncurrent`, from `asNoncurrent`. */
+export function retire(
+  draft: Draft,
+  change: NameChange,
+  current: FileRecord,
+  noncurrent: FileRecord | undefined,
+): void {
+  // Before level 4, a key that may only add could leave a name with two.
+  const second = noncurrent?.s3Version === "null" ? readFormerNull(draft, change.clientId, change.name) : undefined;
+  if (second !== undefined) draft.changeFile(second, { ...second, s3Version: "own" });
+  draft.changeFile(current, noncurrent);
+}
+
+/** A name has one entry that S3 calls `null`. Call this before adding a version or a marker without an id. */
+export function vacateNull(draft: Draft, change: NameChange): void {
+  const { clientId, name, rules } = change;
+  if (rules.s3Versions === undefined) return;
+  const hasUndo = keptFor(rules, {}) > 0;
+  const file = readFormerNull(draft, clientId, name);
+  if (file !== undefined) {
+    const s3Version = change.mustKeep ? "own" : markOfReplacedNull(change, file);
+    draft.changeFile(file, s3Version === "own" || hasUndo ? { ...file, s3Version } : undefined);
+  }
+  const position = readMarkerPositions(draft, clientId, name).null;
+  const marker = position === undefined ? undefined : readEvent(draft, clientId, name, { type: "marker", position });
+  if (marker !== undefined) changeEvent(draft, marker, hasUndo ? { ...marker, s3Version: "over" } : undefined);
+}
+
+/** Records that the name has no file from now on; undefined where the folder keeps no history. `ended`: the file that it had. */
+export function addMarker(
+  draft: Draft,
+  change: NameChange,
+  ended: FileRecord | undefined,
+  movedTo?: FileName,
+): Marker | undefined {
+  const { clientId, name, rules, time } = change;
+  const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
+  // Without S3, the entry of the move says it all.
+  if (s3Version === undefined && (movedTo !== undefined || keptFor(rules, {}) === 0)) return undefined;
+  if (s3Version === "null") vacateNull(draft, change);
+  const ref = { type: "marker", position: version(change.index) } as const;
+  const at = ended === undefined ? time.at : endTimeOf(ended, time);
+  const namedAt = ended && namedAtOf(ended);
+  const marker: Marker = {
+    ...ref,
+    clientId,
+    name,
+    id: newEventId(clientId, name, ref),
+    at,
+    namedAt,
+    s3Version,
+    movedTo,
+  };
+  changeEvent(draft, undefined, marker);
+  if (s3Version !== undefined) makeLatest(draft, marker);
+  return marker;
+}
+
+/** Leaves a trace of a version that becomes `to`, if the folder that it leaves keeps a history. `change` is of the name it leaves. */
+export function addMove(draft: Draft, change: NameChange, source: FileRecord, to: FileRecord): void {
+  const { clientId, rules, time } = change;
+  const name = nameBefore(source.name) ?? source.name;
+  const s3Version = rules.s3Versions === "enabled" ? "own" : undefined;
+  if (keptFor(rules, { s3Version }) === 0) return;
+  const { version: position, at: since } = originOf(source);
+  const ref = { type: "moved", position } as const;
+  changeEvent(draft, undefined, {
+    ...ref,
+    clientId,
+    name,
+    id: newEventId(clientId, name, ref),
+    since,
+    at: source.ended?.at ?? endTimeOf(source, time),
+    namedAt: namedAtOf(source),
+    s3Version,
+    to: { name: to.name, position: originOf(to).version },
+  });
+}
+
+/** The clocks of nodes differ, and no version ends before it began. */
+function endTimeOf({ updatedAt }: FileRecord, { at }: CommandTime): WallMs {
+  return Math.max(at, updatedAt);
+}

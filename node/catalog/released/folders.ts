@@ -1,0 +1,70 @@
+/**
+ * The settings of folders as level 3 stores them, read as `Folder`s: one row with all rules of a client, one with all its
+ * publications, and for each bucket the metadata of an empty marker file.
+ */
+import type { ClientId } from "../../base/ids.ts";
+import type { FileAttributes } from "../attributes.ts";
+import { type BucketSettings, bucketOf, type Folder, ownerships, publicBlocks } from "../folders/folder.ts";
+import { migrationKey } from "../keys.ts";
+import { hasStoredModel } from "../level.ts";
+import type { FileName } from "../names.ts";
+import { readPublications } from "../publications.ts";
+import { readRules } from "../rules.ts";
+import { readClient, readFile, readLevel } from "../tables.ts";
+import type { CatalogView } from "../types.ts";
+
+/** Where the marker file has each setting, among its user metadata. */
+export const markerFields = {
+  cors: "cors-rules",
+  ownership: "setting-ownershipcontrols",
+  blocks: "setting-publicaccessblock",
+  isSuspended: "setting-versioning",
+} as const;
+
+/** Whether the catalog may still have settings or versions in the form of level 3. */
+export function hasReleasedRows(view: CatalogView): boolean {
+  return !hasStoredModel(readLevel(view)) || view.get(migrationKey) !== undefined;
+}
+
+/** The folders of one bucket; without one, those of all buckets that have a rule or a publication. In the order of their bytes. */
+export function releasedFolders(view: CatalogView, clientId: ClientId, bucket?: string): readonly Folder[] {
+  const found = new Map<string, Folder>();
+  const isWanted = ({ folder }: { readonly folder: string }) => bucket === undefined || bucketOf(folder) === bucket;
+  const add = (prefix: string, facts: Omit<Folder, "prefix">) =>
+    found.set(prefix, { ...found.get(prefix), prefix, ...facts });
+  const publications = readPublications(view, clientId).filter(isWanted);
+  for (const { folder, ...rules } of readRules(view, readClient(view, clientId)).filter(isWanted))
+    add(folder, { rules });
+  for (const { folder, blocks: _, ...publication } of publications) add(folder, { publication });
+  for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
+    const marked = markedBucket(view, clientId, prefix);
+    if (marked !== undefined) add(prefix, marked);
+    // Publications had a copy of the blocks, which outlived the marker file.
+    const copied = publications.flatMap(({ folder, blocks = [] }) => (bucketOf(folder) === prefix ? blocks : []));
+    const blocks = publicBlocks.filter((block) => copied.includes(block) || marked?.settings?.blocks?.includes(block));
+    if (copied.length > 0) add(prefix, { settings: { ...marked?.settings, blocks } });
+  }
+  return [...found.values()].toSorted((one, other) =>
+    Buffer.compare(Buffer.from(one.prefix), Buffer.from(other.prefix)),
+  );
+}
+
+/** What the marker file of a bucket says; undefined if it has none. */
+export function markedBucket(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
+  const file = bucket === "" ? undefined : readFile(view, clientId, bucket as FileName);
+  return file && { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
+}
+
+/** A client could write anything under these names, so what does not parse is left out. */
+function settingsIn({ tags, metadata = {} }: FileAttributes = {}): BucketSettings | undefined {
+  const blocks = metadata[markerFields.blocks];
+  const settings = {
+    tags,
+    cors: metadata[markerFields.cors],
+    ownership: ownerships.find((each) => metadata[markerFields.ownership]?.includes(`"${each}"`)),
+    blocks: blocks === undefined ? undefined : publicBlocks.filter((block) => blocks.includes(`"${block}":true`)),
+    isSuspended: metadata[markerFields.isSuspended] === '"Suspended"' || undefined,
+  } as const;
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
+  return given.length === 0 ? undefined : Object.fromEntries(given);
+}
