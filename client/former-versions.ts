@@ -27,16 +27,35 @@ export const fileVersion = z
     endedAt: time.nullable(),
     keptUntil: time
       .nullable()
-      .meta({ description: "By the present rule of its folder; it goes earlier where room is short" }),
+      .meta({ description: "By the present rule of its folder; the undo history goes earlier where space is short" }),
     lockedUntil: lockedUntil.optional(),
   })
   .meta({ id: "FileVersion" });
 export type FileVersion = z.infer<typeof fileVersion>;
 
+/** An entry of a name's history that has no bytes. */
+export const historyEvent = z
+  .object({
+    type: z.enum(["deleted", "moved"]).meta({
+      description:
+        "deleted: from `at` on the name had no file. moved: its version `version` was moved or restored at `at`",
+    }),
+    name: z.string(),
+    version: wholeNumber.meta({
+      description: "Its place among the versions; of `moved`, it can be read and reverted to",
+    }),
+    at: time,
+    since: time.optional().meta({ description: "Of `moved`: when the name got that content" }),
+    to: z.string().optional().meta({ description: "Of `moved`: the name that it went to, if the key may see that" }),
+  })
+  .meta({ id: "HistoryEvent" });
+export type HistoryEvent = z.infer<typeof historyEvent>;
+
 /** The answer of `GET /v1/versions` and `GET /v1/versions/{name}`. */
 export const versionPage = z
   .object({
     versions: z.array(fileVersion),
+    events: z.array(historyEvent).optional().meta({ description: "Of one name: its deletions and moves in this page" }),
     next: z.string().nullable().meta({ description: "`after` of the next page; null: this was the last" }),
   })
   .meta({ id: "VersionPage" });
@@ -86,6 +105,13 @@ export const folderReverted = z
     unchanged: wholeNumber,
     lost: wholeNumber.meta({ description: "Files whose content of then is not kept any more: they stay as they are" }),
     busy: wholeNumber.meta({ description: "Files that were changed meanwhile, and stay" }),
+    lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
+    busyNames: z.array(z.string()).optional().meta({ description: "The files that `busy` counts" }),
+    completeSince: time
+      .optional()
+      .meta({
+        description: "If `to` is earlier, files of then may be missing that the history does not name any more",
+      }),
     next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
     plannedAt: time
       .optional()
@@ -93,3 +119,22 @@ export const folderReverted = z
   })
   .meta({ id: "FolderReverted" });
 export type FolderReverted = z.infer<typeof folderReverted>;
+
+/** The body of `POST /v1/purges`. */
+export const purgeRequest = z
+  .strictObject({
+    prefix: z.string().meta({ description: "The histories of the names that begin with it", example: "photos/" }),
+    after: z.string().optional().meta({ description: "`next` of the answer before" }),
+  })
+  .meta({ id: "PurgeRequest" });
+
+/** The answer of `POST /v1/purges`, for a part of the folder. */
+export const purged = z
+  .object({
+    versions: wholeNumber.meta({ description: "Noncurrent versions that were deleted" }),
+    bytes: wholeNumber,
+    locked: wholeNumber.meta({ description: "Versions that stay, because they are locked" }),
+    next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
+  })
+  .meta({ id: "Purged" });
+export type Purged = z.infer<typeof purged>;

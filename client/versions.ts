@@ -16,7 +16,7 @@ export interface FolderRevertOptions extends Abortable {
   /** Called with the sums so far, after each part. */
   readonly onProgress?: ((sums: FolderRevertSums) => void) | undefined;
 }
-export type FolderRevertSums = Omit<FolderReverted, "next" | "plannedAt">;
+export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
 
 /** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
 export class Versions {

@@ -13,6 +13,7 @@ export interface Change {
     | "restore"
     | "delete"
     | "delete-version"
+    | "delete-marker"
     | "set-rules"
     | "set-publication"
     | "add-key"
@@ -39,7 +40,7 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     const results = outcome?.type === "batch" ? outcome.results : [];
     return command.commands.flatMap((each, at) => changesOf(each, results[at]?.outcome));
   }
-  if (command.type === "deposit" || command.type === "edit" || command.type === "remove")
+  if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
   if (command.type === "set-rules" || command.type === "set-publication")
     return [{ change: command.type, folder: command.folder }];
@@ -62,6 +63,14 @@ function fileChanges(command: FileCommand, record: FileRecord | undefined): read
       return isNoncurrent || command.isForGood === true
         ? [{ change: "delete-version", name, version, versionId: command.blobId }]
         : [{ change: "delete", name }];
+    case "restore":
+      return [{ change: "restore", name, ...ids }];
+    case "remove-entry": {
+      const { type, position: version } = command.entry;
+      return type === "moved"
+        ? []
+        : [{ change: type === "marker" ? "delete-marker" : "delete-version", name, version }];
+    }
     case "edit": {
       const { newName = command.name, replaces } = command;
       if (newName === command.name) return [{ change: "edit", name, ...ids }];

@@ -12,14 +12,14 @@ import { holdsAt } from "../catalog/level.ts";
 import { indexOfCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
-import type { Command, Outcome, Preconditions } from "../catalog/types.ts";
+import type { CommandOf, Outcome, Preconditions } from "../catalog/types.ts";
 import type { Replication } from "../consensus/types.ts";
 import { proposeAs } from "./propose.ts";
 import type { FormerAnswer } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
 /** A change of one file, as it is written into the log. */
-type Change = Extract<Command, { readonly type: "deposit" | "edit" | "remove" }>;
+type Change = CommandOf<"deposit" | "edit" | "remove" | "restore">;
 type AskedChange = Asked & { readonly preconditions: Preconditions };
 /** The answer to a request that was carried out. */
 export type Done = Exclude<FormerAnswer, { readonly type: "refused" }>;
@@ -165,7 +165,7 @@ export async function order(
 }
 
 function possibleAt(level: number, command: Change): Change {
-  return command.type === "remove" ? command : possibleTerms(level, command);
+  return command.type === "remove" || command.type === "restore" ? command : possibleTerms(level, command);
 }
 
 /** S3 takes away by one change all that it does not say, and names attributes for it that a group may not know yet. */
@@ -186,7 +186,8 @@ function isOutdated(outcome: Outcome, preconditions: Preconditions): boolean {
  * decided, and both get its outcome.
  */
 function mayAnswer(outcome: Outcome, command: Change): boolean {
-  if (outcome.type === "edited") return command.type === "edit" && hasTerms(outcome.record, command);
+  if (outcome.type === "edited")
+    return command.type === "restore" || (command.type === "edit" && hasTerms(outcome.record, command));
   if (command.type !== "deposit") return true;
   if (outcome.type === "deposited")
     return outcome.record.blob.sha256 === command.sha256 && hasTerms(outcome.record, command);

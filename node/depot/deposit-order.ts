@@ -4,13 +4,14 @@ import { parseReplicaCount } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isDerivedType } from "../base/media-type.ts";
 import type { FileAttributes } from "../catalog/attributes.ts";
+import { rulesOf } from "../catalog/folders/lookup.ts";
 import { storingMembers } from "../catalog/members.ts";
 import { rankBeside } from "../catalog/placement.ts";
 import { fileTag } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { enoughCopies } from "../catalog/replica-count.ts";
-import { readRules, rulesFor, usualCount } from "../catalog/rules.ts";
-import { readClient, readFile } from "../catalog/tables.ts";
+import { usualCount } from "../catalog/rules.ts";
+import { readFile } from "../catalog/tables.ts";
 import type { BlobFacts, Command, FileRecord, Outcome, Preconditions } from "../catalog/types.ts";
 import { isAtHand } from "./at-hand.ts";
 import { DecidedElsewhere, isUnconditional, order, type Sight } from "./change.ts";
@@ -39,6 +40,7 @@ export type AskedDeposit = Pick<
   | "isNewVersion"
   | "completes"
   | "sparesFormer"
+  | "isRevert"
 > & {
   /** The type by the name and the bytes; undefined until those were read. */
   readonly foundType?: (() => string | undefined) | undefined;
@@ -112,7 +114,7 @@ export class DepositOrder {
   #copiesBeside(standing: FileRecord | undefined): number {
     const { replication, defaultReplicas } = this.#options;
     const { catalog } = replication;
-    const rules = () => rulesFor(readRules(catalog, readClient(catalog, this.#asked.grant.clientId)), this.#asked.name);
+    const rules = () => rulesOf(catalog, { clientId: this.#asked.grant.clientId, name: this.#asked.name });
     const wanted = this.#count ?? usualCount(rules(), standing, defaultReplicas);
     // The file's count may be from a time with more nodes. It stays, but there cannot be more copies than nodes.
     return Math.min(wanted, storingMembers(replication.members()).length);
@@ -198,7 +200,7 @@ export class DepositOrder {
     bytes: Pick<DepositCommand, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">,
   ): Promise<Outcome> {
     const { replication, clock, defaultReplicas } = this.#options;
-    const { grant, name, terms, found, isNewVersion, completes, sparesFormer } = this.#asked;
+    const { grant, name, terms, found, isNewVersion, completes, sparesFormer, isRevert } = this.#asked;
     const { clientId } = grant;
     const contentType = await this.#typeNow();
     const preconditions = this.#conditionsNow(contentType);
@@ -216,6 +218,7 @@ export class DepositOrder {
       isNewVersion,
       completes,
       sparesFormer,
+      isRevert,
     };
     return order(replication, { type: "deposit", ...said, ...facts, ...bytes }, this.#asked, this.#sight);
   }

@@ -12,11 +12,10 @@ import { DepositoError, hasCode } from "../base/errors.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../base/ids.ts";
 import { mediaTypeOf } from "../base/media-type.ts";
 import { fileAttributes, withoutNeedless } from "../catalog/attributes.ts";
-import { refuseByQuota } from "../catalog/decide-deposit.ts";
 import { type FileTerms, termsOf } from "../catalog/file-terms.ts";
 import { refuseByFile } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
-import { readClient, readFile, readLevel } from "../catalog/tables.ts";
+import { readFile, readLevel } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
 import { BodyReader, tooLarge } from "./body-reader.ts";
 import { change, Sight } from "./change.ts";
@@ -24,6 +23,7 @@ import { chooseNodes } from "./choose-nodes.ts";
 import { copyReplicas, storeCopies, streamCopies } from "./copies.ts";
 import { type AskedDeposit, DepositOrder } from "./deposit-order.ts";
 import type { DepotOptions } from "./options.ts";
+import { foreseeQuota } from "./quota.ts";
 import type { RecentBlobs } from "./recent-blobs.ts";
 import { formerDeposit, onlyOver, refuseOtherBytes, repeatedDeposit } from "./repeated-deposit.ts";
 import { parseCount } from "./replica-count.ts";
@@ -55,7 +55,7 @@ export async function deposit(options: Door, request: DepositRequest): Promise<D
         // Its bytes were lost, and are only restored.
         const { how: outcome, record: lost } = former;
         body.mustPass((facts) => refuseOtherBytes(lost, facts));
-        const asItStands = { terms: {}, found: undefined, isNewVersion: undefined };
+        const asItStands = { terms: {}, found: undefined, isNewVersion: undefined, isRevert: undefined };
         const rest = { ...request, ...asItStands, preconditions: onlyOver(lost) };
         const { record } = await depositBody(options, rest, body, sight);
         return { outcome, record };
@@ -173,7 +173,7 @@ function startOrder(
   const standing = readFile(catalog, clientId, request.name);
   const refusal =
     refuseByFile(request.preconditions, standing, level) ??
-    refuseByQuota(readClient(catalog, clientId), { ...request, sizeBytes: request.declaredBytes ?? 0 }, standing);
+    foreseeQuota(options, request.grant, { ...request, sizeBytes: request.declaredBytes ?? 0 });
   if (refusal?.type === "refused") throw refusalError(refusal);
   return new DepositOrder(options, ledger, request, sight, standing, count);
 }

@@ -1,8 +1,7 @@
 import { DepositoError } from "../base/errors.ts";
 import { Turns } from "../base/turns.ts";
-import { refuseByQuota } from "../catalog/decide-deposit.ts";
 import type { FileName } from "../catalog/names.ts";
-import { readClient, readFile, readFileOf } from "../catalog/tables.ts";
+import { readFile, readFileOf } from "../catalog/tables.ts";
 import { agreedTime } from "../consensus/agreed-time.ts";
 import { ownerOf } from "../storage/uploads/upload-record.ts";
 import { keepReplicas } from "../upkeep/own-replicas.ts";
@@ -19,12 +18,14 @@ import { edit, planEdit } from "./edit.ts";
 import { fileEvents } from "./file-events.ts";
 import { nodesNow, standingOf, standingsNow } from "./file-standing.ts";
 import { Grant } from "./grant.ts";
+import { versionVerbs } from "./history/verbs.ts";
 import { moveLeadership } from "./leadership.ts";
 import { list } from "./list.ts";
 import { inBatches } from "./many/in-batches.ts";
 import { addMember, drainMember, raiseLevel, removeMember } from "./members.ts";
 import type { DepotOptions } from "./options.ts";
 import { publicationVerbs } from "./publications.ts";
+import { foreseeQuota } from "./quota.ts";
 import { keepingSmall, RecentBlobs } from "./recent-blobs.ts";
 import { readRecord } from "./record.ts";
 import { remove } from "./remove.ts";
@@ -42,7 +43,6 @@ import { AnyNodesUploads } from "./uploads/any-nodes-uploads.ts";
 import { UploadKeeper, type UploadKeeperOptions } from "./uploads/upload-keeper.ts";
 import { usage } from "./usage.ts";
 import { verify } from "./verify.ts";
-import { versionVerbs } from "./version-verbs.ts";
 import { whatIf } from "./what-if.ts";
 import { whenReplicated } from "./when-replicated.ts";
 
@@ -105,7 +105,7 @@ export function createDepot(node: DepotOptions): RunningDepot {
     formerDeposit: (request) => formerDeposit(options, request),
     uploads,
     rules: ruleVerbs({ ...options, pace: promptTime }),
-    versions: versionVerbs({ ...door, turns, pace: promptTime }),
+    versions: versionVerbs({ ...door, turns, deposit: depositNow }),
     retrieve: async (grant, name) => watched(clients, retrieve(door, grant, name)),
     record: async (grant, name) => readRecord(options.replication.catalog, grant, name),
     standing: (record) => standingOf(options, record),
@@ -154,11 +154,9 @@ function keepUploads(options: DepotOptions, deposit: UploadKeeperOptions["deposi
     expiryMs: limits.uploadExpiryMs,
     reserve: (bytes) => holder.reserve(bytes),
     refuseByQuota: (facts, besideBytes) => {
-      const { catalog } = replication;
-      const isSparing = Grant.passedOn(catalog, facts.clientId, undefined)?.may("write") === false;
-      const terms = { sizeBytes: facts.sizeBytes + besideBytes, ...(isSparing && { sparesFormer: true as const }) };
-      const client = readClient(catalog, ownerOf(facts));
-      const refusal = refuseByQuota(client, terms, readFile(catalog, ownerOf(facts), facts.name));
+      const grant = Grant.passedOn(replication.catalog, facts.clientId, undefined);
+      const refusal =
+        grant && foreseeQuota(options, grant, { name: facts.name, sizeBytes: facts.sizeBytes + besideBytes });
       if (refusal?.type !== "refused") return;
       const others = `unfinished uploads take ${besideBytes} more: finish or delete some`;
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);

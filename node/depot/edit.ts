@@ -1,6 +1,8 @@
+import { parseReplicaCount } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { refuseByNewName } from "../catalog/decide-edit.ts";
 import { hasTerms } from "../catalog/file-terms.ts";
+import { hasStoredModel } from "../catalog/level.ts";
 import { refuseByRecord } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
@@ -51,9 +53,15 @@ async function orderEdit(
     const replicas = parseCount(terms.replicas, options.replication.members());
     const said = { contentType: undefined, ...terms, replicas };
     const at = options.clock.wallMs();
+    const isMove = newName !== undefined && hasStoredModel(readLevel(options.replication.catalog));
+    const move = {
+      newName,
+      replacesNone,
+      defaultReplicas: isMove ? parseReplicaCount(options.defaultReplicas) : undefined,
+    };
     const outcome = await order(
       options.replication,
-      { type: "edit", clientId, name, ...said, isNewVersion, newName, replacesNone, ranking, preconditions, at },
+      { type: "edit", clientId, name, ...said, isNewVersion, ...move, ranking, preconditions, at },
       request,
       sight,
     );

@@ -26,6 +26,8 @@ export interface DepositRequest extends Asked {
   readonly preconditions: Preconditions;
   /** Former versions make no room for it. */
   readonly sparesFormer?: true | undefined;
+  /** It copies a version back: it is a new version in any case, and destroys none. */
+  readonly isRevert?: true | undefined;
   /** It only brings back lost bytes of its own, which a key that only adds may, too. */
   readonly restores?: boolean;
   /** The client waits before it sends the body (`Expect: 100-continue`), which identical bytes make unnecessary. */

@@ -6,7 +6,7 @@ import { isHidden } from "../catalog/names.ts";
 import type { PublicName } from "../catalog/publications.ts";
 import { type SecretMark, secretMark } from "../catalog/secret-mark.ts";
 import { readClient } from "../catalog/tables.ts";
-import type { CatalogView, ClientRecord, FileRecord } from "../catalog/types.ts";
+import type { Actor, CatalogView, ClientRecord, FileRecord } from "../catalog/types.ts";
 import type { ChangeListener } from "./applied-changes.ts";
 import { mayList, mayRead, type PublicAccess, publicAccess } from "./public-access.ts";
 import type { Credentials } from "./types.ts";
@@ -150,6 +150,11 @@ export class Grant {
     if (this.reaches(prefix)) return prefix;
     return this.folder.startsWith(prefix) ? this.folder : undefined;
   }
+}
+
+/** What the log will find out about the key that proved a command. */
+export function actorOf(grant: Grant): Actor {
+  return { isLimited: !grant.isWhole, mayOnlyAdd: !grant.may("write") };
 }
 
 export function hashOf(secret: string): Sha256 {

@@ -13,6 +13,10 @@ export class LockedFiles {
     this.#at = at;
   }
 
+  get count(): number {
+    return this.#count;
+  }
+
   /** Whether the file is locked, and then counts. */
   takes(file: Pick<FileRecord, "attributes">): boolean {
     if (!isLocked(file, this.#at)) return false;

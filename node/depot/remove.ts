@@ -6,7 +6,7 @@ import { removalLimits, requireRemoval } from "./allowed.ts";
 import { change, order } from "./change.ts";
 import type { DepotOptions } from "./options.ts";
 import { fileNotFound } from "./record.ts";
-import type { RemovalTerms } from "./types.ts";
+import type { RemovalTerms, Removed } from "./types.ts";
 
 /**
  * Removes a file; its holders delete their replicas afterwards.
@@ -16,12 +16,12 @@ export async function remove(
   { replication, clock }: Pick<DepotOptions, "replication" | "clock">,
   name: FileName,
   { ifMatch, ifNoneMatch, needsNoFile, ...terms }: RemovalTerms,
-): Promise<void> {
+): Promise<Removed> {
   requireRemoval(terms.grant, name);
   const preconditions = { ifMatch, ifNoneMatch };
   const asked = { ...terms, preconditions };
-  await change<true>(replication, asked, {
-    repeat: () => true,
+  return await change<Removed>(replication, asked, {
+    repeat: () => ({}),
     act: async (sight) => {
       // A group that cannot have such a name yet does not take it in a command either.
       if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
@@ -31,7 +31,7 @@ export async function remove(
       const outcome = await order(replication, { ...command, ...limits }, asked, sight);
       if (outcome.type === "refused") throw refusalError(outcome);
       invariant(outcome.type === "done", () => `removing ${name}: ${outcome.type}`);
-      return true;
+      return { marker: outcome.marker };
     },
   });
 }

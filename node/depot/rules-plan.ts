@@ -3,7 +3,7 @@ import { DepositoError } from "../base/errors.ts";
 import type { ClientId } from "../base/ids.ts";
 import type { Pace } from "../base/spare-time.ts";
 import { agesFrom } from "../catalog/file-changes.ts";
-import { keptFor } from "../catalog/former-versions.ts";
+import { keptFor } from "../catalog/history/entries.ts";
 import { fileRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
 import { lockedUntil } from "../catalog/locks.ts";
@@ -15,8 +15,8 @@ import type { Row } from "../catalog/tables.ts";
 import type { FileRecord, WallMs } from "../catalog/types.ts";
 import { intendedName, uploadsFolder } from "../catalog/unfinished-uploads.ts";
 import { pagesOfRows } from "../upkeep/holder/row-pages.ts";
+import { placeOf } from "./history/list.ts";
 import type { DepotOptions } from "./options.ts";
-import { placeOf } from "./versions.ts";
 
 /** What a change of a folder's rules would bring about at once. */
 export interface RulesPlan {

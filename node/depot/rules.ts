@@ -1,5 +1,6 @@
 import { DepositoError } from "../base/errors.ts";
 import type { Pace } from "../base/spare-time.ts";
+import { rulesOf as rulesAt } from "../catalog/folders/lookup.ts";
 import { maxProposalBytes } from "../catalog/limits.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import {
@@ -10,7 +11,6 @@ import {
   type Rules,
   type RulesChange,
   readRules,
-  rulesOf as rulesAt,
 } from "../catalog/rules.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";

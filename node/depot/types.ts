@@ -1,5 +1,6 @@
 import type { BlobId, ClientId, NodeId, Version } from "../base/ids.ts";
 import type { WhenLeft } from "../base/room.ts";
+import type { Marker } from "../catalog/history/entries.ts";
 import type { FileName } from "../catalog/names.ts";
 import type {
   Address,
@@ -26,6 +27,7 @@ import type { FilesAtRisk } from "../upkeep/risk-survey.ts";
 import type { KeyVerbs } from "./access-keys.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";
+import type { VersionVerbs } from "./history/verbs.ts";
 import type { ManyVerbs, Together } from "./many/types.ts";
 import type { AskedOfGroup } from "./order-once.ts";
 import type { PublicationVerbs } from "./publications.ts";
@@ -33,7 +35,6 @@ import type { RequestCommands } from "./request-commands.ts";
 import type { RuleVerbs } from "./rules.ts";
 import type { FileStanding, Standings } from "./standing.ts";
 import type { ClientUploads } from "./uploads/client-uploads.ts";
-import type { VersionVerbs } from "./version-verbs.ts";
 import type { WhatIf, WhatIfRequest } from "./what-if.ts";
 
 export type * from "./file-requests.ts";
@@ -96,6 +97,11 @@ export interface AheadGrant {
 export interface RemovalTerms extends Preconditions, Asked {
   /** As in the command `remove`. */
   readonly needsNoFile?: true | undefined;
+}
+
+/** `marker`: the delete marker of S3 that the removal has left; not known where the request was repeated. */
+export interface Removed {
+  readonly marker?: Marker | undefined;
 }
 
 /** What an edit would bring about. */
@@ -356,7 +362,7 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   ): Promise<FileRecord>;
   /** The effect of an `edit`, or its refusal; changes nothing. */
   planEdit(request: EditRequest): Promise<EditPlan>;
-  remove(name: FileName, terms: RemovalTerms): Promise<void>;
+  remove(name: FileName, terms: RemovalTerms): Promise<Removed>;
   /** @throws {DepositoError} `upload-aborted` once the client has left. */
   list(request: ListRequest): Promise<ListPage>;
   /** What the files take that `list` would find, folder by folder. @throws likewise */

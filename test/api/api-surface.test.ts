@@ -43,6 +43,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/versions/{name}", "client"],
   ["delete", "/v1/versions/{name}", "client"],
   ["post", "/v1/reverts", "client"],
+  ["post", "/v1/purges", "client"],
   ["get", "/v1/clients", "operator"],
   ["get", "/v1/clients/{id}", "operator"],
   ["patch", "/v1/clients/{id}", "operator"],

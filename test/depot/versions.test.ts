@@ -4,7 +4,7 @@ import { version } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import { ManyCommands } from "../../node/depot/many/many-commands.ts";
-import { placeOf, type VersionsRequest } from "../../node/depot/versions.ts";
+import { placeOf, type VersionsRequest } from "../../node/depot/history/list.ts";
 import { collect, DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 import { grantOf } from "../support/grants.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { AllRules } from "../../client/folder-rules.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
-import { placeOf } from "../../node/depot/versions.ts";
+import { placeOf } from "../../node/depot/history/list.ts";
 import { codeOf, elements } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
 import { openDoor } from "./support/open-door.ts";

@@ -6,7 +6,7 @@ import type { RulesChange } from "../../node/catalog/rules.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import type { Depot } from "../../node/depot/types.ts";
-import { placeOf } from "../../node/depot/versions.ts";
+import { placeOf } from "../../node/depot/history/list.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { orderThrough } from "./ordering.ts";

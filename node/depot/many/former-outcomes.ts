@@ -13,10 +13,10 @@ export function formerOutcomes(
   return commands.map((command) => {
     const effect = answers?.get(command.name);
     if (effect === undefined) return undefined;
-    if (command.type === "remove") return { type: "done" };
+    if (command.type === "remove" || command.type === "remove-entry") return { type: "done" };
     const name = command.type === "edit" ? (command.newName ?? command.name) : command.name;
     const record = readFile(catalog, command.clientId, name);
-    const isSame = command.type === "edit" || record?.blob.sha256 === command.sha256;
+    const isSame = command.type !== "deposit" || record?.blob.sha256 === command.sha256;
     if (record === undefined || !isSame) {
       const detail = "this request has changed the file, and another one has since";
       return { type: "refused", code: "precondition-failed", detail };

@@ -58,9 +58,10 @@ export async function changeOne(depot: SingleVerbs, asked: Asked, change: FileCh
       return await depositWithoutBytes(depot, asked, change);
     case "edit":
       return { type: "edited", record: await depot.edit({ ...asked, ...change }) };
-    case "remove":
-      await depot.remove(change.name, { ...asked, ...change.preconditions, needsNoFile: change.needsNoFile });
-      return { type: "removed" };
+    case "remove": {
+      const terms = { ...asked, ...change.preconditions, needsNoFile: change.needsNoFile };
+      return { type: "removed", ...(await depot.remove(change.name, terms)) };
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import type { FileRecord, Preconditions } from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { ChosenNodes } from "../choose-nodes.ts";
 import type { DepositRequest, EditRequest } from "../file-requests.ts";
-import type { Asked, DepositAnswer, RemovalTerms } from "../types.ts";
+import type { Asked, DepositAnswer, RemovalTerms, Removed } from "../types.ts";
 import type { ManyCommands } from "./many-commands.ts";
 
 /** What came of one file of many: a refused one stops no other. */
@@ -50,7 +50,7 @@ export type ChangeAnswer =
   | ({ readonly type: "deposited" } & DepositAnswer)
   | { readonly type: "bytes-needed" }
   | { readonly type: "edited"; readonly record: FileRecord }
-  | { readonly type: "removed" };
+  | ({ readonly type: "removed" } & Removed);
 
 /** The verbs for many files of a client at once; one result for each, in their order. */
 export interface ManyVerbs {

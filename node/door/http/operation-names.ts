@@ -40,6 +40,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "post /v1/versions/{name}": "revertFile",
   "delete /v1/versions/{name}": "deleteVersions",
   "post /v1/reverts": "revertFolder",
+  "post /v1/purges": "purgeFolder",
   "get /v1/public-folders": "listPublicFolders",
   "put /v1/public-folders/{name}": "publishFolder",
   "delete /v1/public-folders/{name}": "unpublishFolder",

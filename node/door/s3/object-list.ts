@@ -28,12 +28,13 @@ export interface ObjectList extends ListFrame, ObjectTerms {
   readonly more: XmlFields;
 }
 /** One line of a list of versions. */
-export interface VersionLine {
-  readonly element: "Version" | "DeleteMarker";
-  readonly record: FileRecord;
+export type VersionLine = {
   /** Its last fields. */
   readonly more: XmlFields;
-}
+} & (
+  | { readonly element: "Version"; readonly record: FileRecord }
+  | { readonly element: "DeleteMarker"; readonly name: string }
+);
 export interface VersionList extends ListFrame, ObjectTerms {
   readonly lines: readonly VersionLine[];
 }
@@ -74,11 +75,11 @@ export function versionList({ root, before, behind, lines, ...terms }: VersionLi
   const list = new TextBytes(usualBytes * lines.length + 4096, terms.escaping);
   const writer = new ObjectWriter(list, terms);
   list.raw(xml(xmlBegin(root, before)));
-  for (const { element, record, more } of lines) {
-    const file = asListed(record);
+  for (const line of lines) {
+    const { element, more } = line;
     list.raw(xml(`<${element}><Key>`));
-    if (element === "Version") writer.write(file);
-    else writer.writeKey(file);
+    if (line.element === "Version") writer.write(asListed(line.record));
+    else writer.writeKey(Buffer.from(line.name));
     list.raw(xml(element === "Version" ? xmlEnd(element, more) : `</Key>${xmlEnd(element, more)}`));
   }
   list.raw(xml(xmlEnd(root, behind)));
@@ -95,15 +96,15 @@ class ObjectWriter {
     this.#terms = terms;
   }
 
-  writeKey({ rawName }: ListedFile): void {
-    const { bytes, from, to } = nameBytesBefore(rawName);
+  writeKey(bytes: Buffer, from = 0, to = bytes.length): void {
     this.#list.text({ bytes, from: from + this.#terms.keyAt, to });
   }
 
   /** Everything behind the beginning of the key. */
   write(file: ListedFile): void {
     const list = this.#list;
-    this.writeKey(file);
+    const { bytes, from, to } = nameBytesBefore(file.rawName);
+    this.writeKey(bytes, from, to);
     list.raw(afterKey);
     list.time(wholeSecondMs(modifiedAtOf(file)));
     list.raw(beforeTag);

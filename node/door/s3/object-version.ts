@@ -4,8 +4,8 @@ import { type BlobId, newBlobId } from "../../base/ids.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
 import { type FileName, nameBefore } from "../../catalog/names.ts";
 import type { FileRecord } from "../../catalog/types.ts";
-import type { VersionEdit } from "../../depot/s3-versions/edit.ts";
-import { parseVersionId, type VersionId, versionIdOf } from "../../depot/s3-versions/version-id.ts";
+import type { VersionEdit } from "../../depot/history/s3-edit.ts";
+import { parseVersionId, type VersionId, versionIdOf } from "../../depot/history/version-id.ts";
 import type { Retrieval } from "../../depot/types.ts";
 import { conditionFields } from "../conditions.ts";
 import { editConditions } from "./conditions.ts";
@@ -52,7 +52,7 @@ export async function changeAsked(
   const once = askedOnce(exchange, { name, verb: "edit", said: attributes });
   if (versionId !== undefined) {
     const id = versionIn(versionId);
-    if (id.type === "marker") throw notOfMarkers();
+    if ((await options.depot.versions.s3.find(grant, name, id))?.type === "marker") throw notOfMarkers();
     const edit = { ...once, ...terms, name, id, attributes, expect: conditionsOf };
     const record = await options.depot.versions.s3.edit(edit);
     if (record === undefined) throw noSuchVersion();
@@ -135,7 +135,7 @@ export async function retrieveVersion(
   const id = versionIn(versionId);
   const found = await s3.find(grant, name, id);
   if (found === undefined) throw noSuchVersion();
-  if (id.type !== "marker") return s3.retrieval(found);
+  if (found.type === "version") return s3.retrieval(found.record);
   throw notOfMarkers();
 }
 
@@ -146,7 +146,7 @@ export async function markerOf({ depot }: S3Options, exchange: S3Exchange): Prom
   if (s3.setting(grant, prefixOf(bucket) + key) === undefined) return undefined;
   const isRepeated = !/^(?:GET|HEAD)$/.test(request.method) && isLaterAttempt(exchange);
   return await unlessMissing(
-    async () => await s3.marker(grant, soughtNameOf(exchange), isRepeated ? "last" : "standing"),
+    async () => await s3.marker(grant, soughtNameOf(exchange), isRepeated ? "newest" : "latest"),
   );
 }
 

@@ -8,7 +8,7 @@
  * remembered.
  */
 import type { ClientId, NodeId } from "../../base/ids.ts";
-import { keptFor } from "../../catalog/former-versions.ts";
+import { keptFor } from "../../catalog/history/entries.ts";
 import { endingRange, endingsAfter, keyAfter, parseEndingKey, rulesKey } from "../../catalog/keys.ts";
 import { isLocked, lockedUntil } from "../../catalog/locks.ts";
 import { nameBefore } from "../../catalog/names.ts";

@@ -5,6 +5,7 @@
  *   a level that every node can follow, and has been up for a while ──► LevelWatch ──► raise-level
  *   silence ──► AwayWatch ──► note-away
  *   files that other holders would be better for ──► FileWalk ──► reassign-replicas, move-replicas
+ *   rows in the form of level 3 ──► Migration ──► migrate
  *   rules of folders ──► RuleWalk, FormerEnds ──► edit, remove
  *   nothing is left on a leaving node ──► Removals ──► forget-member
  *
@@ -27,6 +28,7 @@ import { AwayWatch } from "./away-watch.ts";
 import { FileWalk } from "./file-walk.ts";
 import { FormerEnds } from "./former-ends.ts";
 import { LevelWatch } from "./group-level.ts";
+import { Migration } from "./migration.ts";
 import { Removals } from "./removals.ts";
 import { RuleWalk } from "./rule-walk.ts";
 import { nextMembers } from "./wanted-members.ts";
@@ -59,7 +61,7 @@ export class Supervisor {
   readonly #level: LevelWatch;
   readonly #removals: Removals;
   /** The more urgent first. */
-  readonly #walks: readonly (FileWalk | FormerEnds | RuleWalk)[];
+  readonly #walks: readonly (FileWalk | Migration | FormerEnds | RuleWalk)[];
   readonly #stopping = new AbortController();
   #endings: readonly (() => void)[] = [];
   /** Notes are short, and do not wait for files that are looked over. */
@@ -72,7 +74,7 @@ export class Supervisor {
     this.#level = new LevelWatch(options);
     this.#removals = new Removals(options);
     const byAge = { ...options, clock: agreedTime(options) };
-    this.#walks = [new FileWalk(options), new FormerEnds(byAge), new RuleWalk(byAge)];
+    this.#walks = [new FileWalk(options), new Migration(options), new FormerEnds(byAge), new RuleWalk(byAge)];
   }
 
   start(): void {

@@ -80,7 +80,7 @@ async function copy(
   const former = await depot.formerDeposit(asked);
   if (former !== undefined) return former;
   const source = await depot.retrieve(asked.grant, parseFileName(from));
-  const { blob, contentType, replicas } = source.record;
+  const { blob, contentType, replicas, hasUsualCount } = source.record;
   const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });
   if (ifMatch !== undefined && !matchesTag(ifMatch, fileTag(blob.sha256)))
     throw new DepositoError("precondition-failed", `fromIfMatch: ${from} is ${fileTag(blob.sha256)} now`);
@@ -89,7 +89,8 @@ async function copy(
     ...asked,
     ...wholeCopy(response, source),
     terms: {
-      replicas: terms.replicas ?? replicas,
+      // A count that nobody asked for is that of the folder.
+      replicas: terms.replicas ?? (hasUsualCount === true ? undefined : replicas),
       contentType: terms.contentType ?? contentType,
       // Who published the source has not published its copy.
       attributes: {

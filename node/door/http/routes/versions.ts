@@ -4,7 +4,11 @@ import {
   type FolderReverted,
   folderReverted,
   folderRevertRequest,
+  type HistoryEvent,
   historyQuery,
+  type Purged,
+  purged,
+  purgeRequest,
   revertRequest,
   type VersionPage,
   versionPage,
@@ -13,10 +17,12 @@ import {
 import { editQuery, fileRecord } from "../../../../client/wire.ts";
 import { version } from "../../../base/ids.ts";
 import { originOf } from "../../../catalog/file-changes.ts";
+import type { HistoryEvent as StoredEvent } from "../../../catalog/history/entries.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { recordTag } from "../../../catalog/preconditions.ts";
-import type { VersionVerbs } from "../../../depot/version-verbs.ts";
-import { type ListedVersion, placeOf, type VersionPlace, type VersionsRequest } from "../../../depot/versions.ts";
+import type { Grant } from "../../../depot/grant.ts";
+import { type ListedVersion, placeOf, type VersionPlace, type VersionsRequest } from "../../../depot/history/list.ts";
+import type { FolderReverted as Reverted } from "../../../depot/history/revert-folder.ts";
 import { askedBy } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
@@ -35,9 +41,16 @@ const removalQuery = z.strictObject({
   version: versionNumber.optional().meta({ type: "integer", description: "Only this one" }),
 });
 
-/** What files were before: `GET /v1/versions`, `GET`, `POST` and `DELETE /v1/versions/{name}`, `POST /v1/reverts`. */
+/** What files were before: `GET /v1/versions`, `GET`, `POST` and `DELETE /v1/versions/{name}`, `POST /v1/reverts`, `POST /v1/purges`. */
 export function versionRoutes(options: ApiOptions): readonly Route[] {
-  return [listRoute(options), historyRoute(options), revertRoute(options), removeRoute(options), folderRoute(options)];
+  return [
+    listRoute(options),
+    historyRoute(options),
+    revertRoute(options),
+    removeRoute(options),
+    folderRoute(options),
+    purgeRoute(options),
+  ];
 }
 
 function listRoute({ depot }: ApiOptions): Route {
@@ -110,7 +123,7 @@ function removeRoute({ depot }: ApiOptions): Route {
     path,
     auth: "client",
     describe: {
-      summary: "Delete the former versions of a file for good, or one of them; the file stays",
+      summary: "Delete the history of a name for good, or one version; the current file stays",
       request: { params: fileNameParameter, query: removalQuery, headers: repeatable },
       responses: { 204: { description: "They are deleted" } },
       problems: ["invalid-name", "invalid-header", "file-not-found"],
@@ -165,8 +178,40 @@ function folderRoute({ depot, config, clock }: ApiOptions): Route {
   };
 }
 
-function revertedJson({ removed: deleted, next, ...counts }: Awaited<ReturnType<VersionVerbs["revertFolder"]>>) {
-  return { ...counts, deleted, next: next ?? null } satisfies FolderReverted;
+function revertedJson({ removed: deleted, lost, busy, completeSince, next, ...counts }: Reverted): FolderReverted {
+  const left = { lost: lost.length, busy: busy.length, lostNames: [...lost], busyNames: [...busy] };
+  return { ...counts, deleted, ...left, completeSince: isoTime(completeSince), next: next ?? null };
+}
+
+function purgeRoute({ depot, config }: ApiOptions): Route {
+  return {
+    method: "post",
+    path: "/v1/purges",
+    auth: "client",
+    describe: {
+      summary:
+        "Delete the histories in a folder for good; current files and locked versions stay. Ask again until there is no next",
+      request: { headers: repeatable, body: jsonBody(purgeRequest) },
+      responses: { 200: documents("What was deleted in a part of the folder", purged) },
+      problems: ["invalid-name", "invalid-header"],
+    },
+    async handle(exchange, grant) {
+      const { prefix, after } = await readJson(exchange, purgeRequest, config.limits);
+      const asked = askedOfMany(exchange, grant, [prefix, after]);
+      const work = depot.versions.purgeFolder({
+        ...asked,
+        prefix,
+        after: after === undefined ? undefined : parseFileName(after),
+      });
+      const answer = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
+      await answerInTime(exchange, answer, {
+        headers: jsonHeaders,
+        opening: "",
+        write: (json) => JSON.stringify(json),
+        send: (json) => sendJson(exchange, 200, json),
+      });
+    },
+  };
 }
 
 async function pageOf(
@@ -174,8 +219,13 @@ async function pageOf(
   { response }: Exchange,
   request: VersionsRequest,
 ): Promise<VersionPage> {
-  const { versions, next } = await depot.versions.list({ ...request, hasLeft: () => response.destroyed });
-  return { versions: versions.map(versionJson), next: next === undefined ? null : `${next.version}/${next.name}` };
+  const { versions, events, next } = await depot.versions.list({ ...request, hasLeft: () => response.destroyed });
+  const shown = events.flatMap((event) => eventJson(request.grant, event) ?? []);
+  return {
+    versions: versions.map(versionJson),
+    ...(shown.length > 0 && { events: shown }),
+    next: next === undefined ? null : `${next.version}/${next.name}`,
+  };
 }
 
 /** What `pageOf` wrote as `next`. @throws {DepositoError} `invalid-name` */
@@ -183,6 +233,14 @@ function placeIn(after: string | undefined): VersionPlace | undefined {
   if (after === undefined) return undefined;
   const slash = after.indexOf("/");
   return { version: version(Number(after.slice(0, slash))), name: parseFileName(after.slice(slash + 1)) };
+}
+
+/** The delete marker that S3 shows for a move is left out: the move itself is listed. */
+function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
+  const facts = { name: event.name, version: event.position, at: isoTime(event.at) };
+  if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...facts } : undefined;
+  const { name: to } = event.to;
+  return { type: "moved", ...facts, since: isoTime(event.since), ...(grant.reaches(to) && { to }) };
 }
 
 function versionJson({ record, keptUntil }: ListedVersion): FileVersion {

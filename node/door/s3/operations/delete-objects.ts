@@ -4,8 +4,10 @@ import { modifiedAtOf } from "../../../catalog/file-changes.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import { fileTag } from "../../../catalog/preconditions.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
+import { uniqueIdOf } from "../../../depot/history/s3-find.ts";
+import { markerIdOf, parseVersionId, type VersionId } from "../../../depot/history/version-id.ts";
 import type { FileChange } from "../../../depot/many/types.ts";
-import { parseVersionId, type VersionId } from "../../../depot/s3-versions/version-id.ts";
+import type { Removed } from "../../../depot/types.ts";
 import { wholeSecondMs } from "../../conditions.ts";
 import { sendNothing, sendXmlInTime } from "../answer.ts";
 import { editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
@@ -51,11 +53,19 @@ export async function deleteObject(options: S3Options, exchange: S3Exchange): Pr
   };
   const versionId = askedVersion(options, exchange);
   if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
-  const wasThere = await remove(options, exchange, headers, expected);
+  const removed = await remove(options, exchange, headers, expected);
   // A bucket may end with its last object, whose deletion may be asked for again.
-  if (!wasThere) await requireBucket(options, exchange);
-  const marker = await markerOf(options, exchange);
+  if (removed === undefined) await requireBucket(options, exchange);
+  const marker = await markerLeftBy(options, exchange, removed);
   sendNothing(exchange, 204, marker === undefined ? {} : markerFields(marker));
+}
+
+async function markerLeftBy(
+  options: S3Options,
+  exchange: S3Exchange,
+  removed: Removed | undefined,
+): Promise<string | undefined> {
+  return removed?.marker === undefined ? await markerOf(options, exchange) : markerIdOf(removed.marker);
 }
 
 /** Ends a version for good, or takes a delete marker away. */
@@ -68,14 +78,16 @@ async function deleteVersion(
   const { s3 } = options.depot.versions;
   const id = versionIn(versionId);
   await requireBucket(options, exchange);
-  const refusal = await unlessMissing(async () => {
+  const isMarker = await unlessMissing(async () => {
     const name = soughtNameOf(exchange);
     const meant = await requireVersion(options, exchange, id, exchange.request.headers, expected);
-    const asked = { ...askedOnce(exchange, { name, verb: "remove" }), mayShorten: mayShorten(exchange) };
-    return (await s3.remove({ ...asked, name, ids: [meant] })).get(meant);
+    const { commands, ...asked } = askedOnce(exchange, { name, verb: "remove" });
+    const removals = [{ name, id: meant.id, commands }];
+    const [refusal] = (await s3.remove({ ...asked, removals, mayShorten: mayShorten(exchange) })).values();
+    if (refusal !== undefined) throw refusal;
+    return meant.isMarker;
   });
-  if (refusal !== undefined) throw refusal;
-  sendNothing(exchange, 204, id.type === "marker" ? markerFields(versionId) : { "x-amz-version-id": versionId });
+  sendNothing(exchange, 204, isMarker === true ? markerFields(versionId) : { "x-amz-version-id": versionId });
 }
 
 /**
@@ -88,31 +100,28 @@ async function requireVersion(
   id: VersionId,
   conditions: IncomingHttpHeaders,
   expected: Expected,
-): Promise<VersionId> {
-  const version = await depot.versions.s3.find(exchange.grant, soughtNameOf(exchange), id);
-  if (version !== undefined) {
-    editConditions(conditions, version, clock.wallMs());
-    requireExpected(version, expected);
+): Promise<{ readonly id: VersionId; readonly isMarker: boolean }> {
+  const entry = await depot.versions.s3.find(exchange.grant, soughtNameOf(exchange), id);
+  if (entry?.type === "version") {
+    editConditions(conditions, entry.record, clock.wallMs());
+    requireExpected(entry.record, expected);
   }
-  return id.type === "null" ? { ...id, seen: version?.blob.blobId ?? "none" } : id;
+  const seen = entry === undefined ? "none" : uniqueIdOf(entry);
+  return { id: id.type === "null" ? { ...id, seen } : id, isMarker: (entry ?? id).type === "marker" };
 }
 
-/** False: there was nothing, and no earlier attempt of this request has removed it. */
+/** Undefined: there was nothing, and no earlier attempt of this request has removed it. */
 async function remove(
   options: S3Options,
   exchange: S3Exchange,
   conditions: IncomingHttpHeaders,
   expected: Expected,
-): Promise<boolean> {
-  try {
+): Promise<Removed | undefined> {
+  return await unlessMissing(async () => {
     const { name, preconditions, needsNoFile } = await removalOf(options, exchange, conditions, expected);
     const asked = askedOnce(exchange, { name, verb: "remove", said: [conditions["if-match"], expected] });
-    await options.depot.remove(name, { ...preconditions, ...asked, needsNoFile });
-    return true;
-  } catch (error) {
-    if (!hasCode(error, "file-not-found")) throw error;
-    return false;
-  }
+    return await options.depot.remove(name, { ...preconditions, ...asked, needsNoFile });
+  });
 }
 
 /** @throws {DepositoError} `file-not-found`; {S3Error} `PreconditionFailed` */
@@ -135,7 +144,7 @@ async function removalOf(
     // The log knows tags only: what was looked at here must still stand there.
     if (ifMatch?.type !== "tags") ifMatch = { type: "tags", tags: [fileTag(record.blob.sha256)] };
   }
-  const needsNoFile = options.depot.versions.s3.setting(exchange.grant, name) === "suspended" ? true : undefined;
+  const needsNoFile = options.depot.versions.s3.setting(exchange.grant, name) === undefined ? undefined : true;
   return { type: "remove", name, preconditions: { ...preconditions, ifMatch }, needsNoFile };
 }
 
@@ -167,7 +176,7 @@ async function deleteEach(
   const wishes: Wish[] = [];
   for (const object of objects) wishes.push(await wishIn(options, { ...exchange, key: object.Key ?? "" }, object));
   const said = objects.map((object) => [object.Key, object.ETag, expectedIn(object)]);
-  const refusals = await carryOut(options, exchange, wishes, said);
+  const results = await carryOut(options, exchange, wishes, said);
   const errors: XmlFields[] = [];
   const deleted: XmlFields[] = [];
   let wasAnyThere = false;
@@ -175,10 +184,17 @@ async function deleteEach(
     const Key = object.Key ?? "";
     const VersionId = object.VersionId || undefined;
     const name = prefixOf(exchange.bucket) + Key;
-    const error = refusals[at];
+    const result = results[at];
+    const error = result instanceof Error ? result : undefined;
     wasAnyThere ||= error === undefined;
     if (error === undefined || hasCode(error, "file-not-found")) {
-      deleted.push({ Key, VersionId, ...(await markerIn(options, { ...exchange, key: Key }, wishes[at], VersionId)) });
+      const wish = wishes[at];
+      const removed = result instanceof Error ? undefined : result;
+      const marker =
+        wish?.type === "version"
+          ? wish.isMarker && VersionId
+          : await markerLeftBy(options, { ...exchange, key: Key }, removed);
+      deleted.push({ Key, VersionId, ...(marker && { DeleteMarker: true, DeleteMarkerVersionId: marker }) });
       continue;
     }
     const known = toS3Error(error);
@@ -193,7 +209,7 @@ async function deleteEach(
 /** What a request asks for one of its objects, or why it does not happen. */
 type Wish =
   | Extract<FileChange, { type: "remove" }>
-  | { readonly type: "version"; readonly name: FileName; readonly id: VersionId }
+  | { readonly type: "version"; readonly name: FileName; readonly id: VersionId; readonly isMarker: boolean }
   | { readonly type: "refused"; readonly refusal: Error };
 
 async function wishIn(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Wish> {
@@ -205,52 +221,39 @@ async function wishIn(options: S3Options, exchange: S3Exchange, object: ObjectEl
     const id = parseVersionId(versionId);
     if (id === undefined) throw noSuchVersion();
     const meant = await requireVersion(options, exchange, id, conditions, expectedIn(object));
-    return { type: "version", name: soughtNameOf(exchange), id: meant };
+    return { type: "version", name: soughtNameOf(exchange), ...meant };
   } catch (error) {
     if (!(error instanceof Error) || toS3Error(error) === undefined) throw error;
     return { type: "refused", refusal: error };
   }
 }
 
-/** Returns what was refused, in the order of the wishes. */
+/** Returns what came of each, or why it was refused, in the order of the wishes. */
 async function carryOut(
   { depot }: S3Options,
   exchange: S3Exchange,
   wishes: readonly Wish[],
   said: unknown,
-): Promise<readonly (Error | undefined)[]> {
+): Promise<readonly (Error | Removed | undefined)[]> {
   const removals = wishes.filter((wish) => wish.type === "remove");
   const removed = (await depot.changeMany(manyAskedOnce(exchange, said), removals)).values();
-  const ids = new Map<FileName, VersionId[]>();
-  for (const wish of wishes) if (wish.type === "version") ids.set(wish.name, [...(ids.get(wish.name) ?? []), wish.id]);
   const { s3 } = depot.versions;
-  const asked = { ...askedBy(exchange), mayShorten: mayShorten(exchange) };
   const once = manyAskedOnce(exchange, [said, "versions"]).commands;
-  const ended = await s3.removeMany(
-    [...ids].map(([name, its]) => {
-      // Another object may be `null` when the request is repeated.
-      const mayFollow = its.some(({ type }) => type === "null") && s3.setting(exchange.grant, name) === "suspended";
-      return { ...asked, name, ids: its, commands: mayFollow ? once?.ofFile({ name, verb: "remove" }) : undefined };
-    }),
-  );
+  const byId = wishes.flatMap((wish) => {
+    if (wish.type !== "version") return [];
+    // Another object may be `null` when the request is repeated.
+    const mayFollow = wish.id.type === "null" && s3.setting(exchange.grant, wish.name) === "suspended";
+    return { ...wish, commands: mayFollow ? once?.ofFile({ name: wish.name, verb: "remove" }) : undefined };
+  });
+  const refusals = await s3.remove({ ...askedBy(exchange), removals: byId, mayShorten: mayShorten(exchange) });
+  const refused = byId.map((removal) => refusals.get(removal)).values();
   return wishes.map((wish) => {
     if (wish.type === "refused") return wish.refusal;
-    if (wish.type === "version") return ended.get(wish.id);
+    if (wish.type === "version") return refused.next().value;
     const result = removed.next().value;
-    return result !== undefined && "refusal" in result ? result.refusal : undefined;
+    if (result === undefined || "refusal" in result) return result?.refusal;
+    return result.answer.type === "removed" ? result.answer : undefined;
   });
-}
-
-/** What is said of a delete marker that was taken away, or stands for the object now. */
-async function markerIn(
-  options: S3Options,
-  exchange: S3Exchange,
-  wish: Wish | undefined,
-  versionId: string | undefined,
-): Promise<XmlFields> {
-  const isMarker = wish?.type === "version" && wish.id.type === "marker";
-  const marker = wish?.type === "version" ? (isMarker ? versionId : undefined) : await markerOf(options, exchange);
-  return marker === undefined ? {} : { DeleteMarker: true, DeleteMarkerVersionId: marker };
 }
 
 function expectedIn(object: ObjectElement): Expected {

@@ -1,8 +1,9 @@
 import { version } from "../../../base/ids.ts";
-import { originOf } from "../../../catalog/file-changes.ts";
+import { entryTypes } from "../../../catalog/history/entries.ts";
 import type { FileName } from "../../../catalog/names.ts";
-import type { ListedVersion, VersionsPlace } from "../../../depot/s3-versions/list.ts";
-import { markerIdOf, versionIdOf } from "../../../depot/s3-versions/version-id.ts";
+import type { ListedVersion, VersionsCursor } from "../../../depot/history/s3-list.ts";
+import { markerIdOf, versionIdOf } from "../../../depot/history/version-id.ts";
+import { wholeSecondMs } from "../../conditions.ts";
 import { isoTime } from "../../iso-time.ts";
 import { sendXmlBytes } from "../answer.ts";
 import { S3Error } from "../errors.ts";
@@ -24,7 +25,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
   const name = bucketPrefix + keyMarker;
   if (keyMarker === "" && idMarker !== "")
     throw new S3Error("InvalidArgument", "A version-id marker cannot be specified without a key marker.");
-  const { entries, next } = await options.depot.versions.s3.list({
+  const { lines, next } = await options.depot.versions.s3.list({
     grant,
     prefix: bucketPrefix + prefix,
     delimiter,
@@ -33,8 +34,8 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     limit: maxKeys,
     hasLeft: () => response.destroyed,
   });
-  if (entries.length === 0) await requireBucket(options, exchange);
-  const groups = entries.flatMap((entry) => (entry.type === "group" ? [entry.prefix] : []));
+  if (lines.length === 0) await requireBucket(options, exchange);
+  const groups = lines.flatMap((line) => (line.type === "group" ? [line.prefix] : []));
   const Owner = ownerOf(grant);
   const body = versionList({
     root: "ListVersionsResult",
@@ -45,7 +46,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
       ...(next && { NextKeyMarker: encode(keyOf(exchange, next.name)), NextVersionIdMarker: textOf(next) }),
     },
     behind: groupsOf(exchange, wanted, groups),
-    lines: entries.flatMap((entry) => (entry.type === "group" ? [] : [lineOf(entry, Owner)])),
+    lines: lines.flatMap((line) => (line.type === "group" ? [] : [lineOf(line, Owner)])),
     withMetadata,
     keyAt: Buffer.byteLength(bucketPrefix),
     escaping,
@@ -54,19 +55,26 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
   sendXmlBytes(exchange, body);
 }
 
-function lineOf(entry: Exclude<ListedVersion, { type: "group" }>, Owner: XmlFields): VersionLine {
-  const { record, isLatest: IsLatest, type } = entry;
-  if (type === "version")
-    return { element: "Version", record, more: { Owner, VersionId: versionIdOf(record), IsLatest } };
-  const LastModified = isoTime(record.ended?.at ?? record.updatedAt);
-  return { element: "DeleteMarker", record, more: { LastModified, Owner, VersionId: markerIdOf(record), IsLatest } };
+function lineOf(
+  { entry, isLatest: IsLatest }: Exclude<ListedVersion, { type: "group" }>,
+  Owner: XmlFields,
+): VersionLine {
+  if (entry.type === "version")
+    return {
+      element: "Version",
+      record: entry.record,
+      more: { Owner, VersionId: versionIdOf(entry.record), IsLatest },
+    };
+  const more = { LastModified: isoTime(wholeSecondMs(entry.at)), Owner, VersionId: markerIdOf(entry), IsLatest };
+  return { element: "DeleteMarker", name: entry.name, more };
 }
 
-/** Where a list goes on: the version of the deposit tells it also when that one was deleted since. */
-const placeText = /^(\d{1,16})-(\d{1,16})(-gone)?$/;
+/** Where a list goes on. A position tells that also when its entry was deleted since. */
+const cursorText = /^(\d{1,15})-(\d{1,15})(-gone|-moved)?$/;
+const suffixes = { version: "", marker: "-gone", moved: "-moved" } as const;
 
-function textOf({ at }: VersionsPlace): string | undefined {
-  return at && `${at.version}-${at.file ?? 0}${at.isMarker ? "-gone" : ""}`;
+function textOf({ entry, current = 0 }: VersionsCursor): string | undefined {
+  return entry && `${entry.position}-${current}${suffixes[entry.type]}`;
 }
 
 /** The marker may also be the id of a version. @throws {S3Error} `InvalidArgument` */
@@ -75,14 +83,13 @@ async function placeIn(
   { grant }: S3Exchange,
   name: string,
   marker: string,
-): Promise<VersionsPlace> {
+): Promise<VersionsCursor> {
   if (marker === "") return { name };
-  const [, digits, file, gone] = placeText.exec(marker) ?? [];
-  if (digits !== undefined)
-    return { name, at: { version: version(Number(digits)), isMarker: gone !== undefined, file: Number(file) } };
+  const [, position, current, suffix = ""] = cursorText.exec(marker) ?? [];
+  const type = entryTypes.find((each) => suffixes[each] === suffix);
+  if (position !== undefined && type !== undefined)
+    return { name, entry: { type, position: version(Number(position)) }, current: Number(current) };
   const id = versionIn(marker);
-  const record = await unlessMissing(() => options.depot.versions.s3.find(grant, name as FileName, id));
-  return record === undefined
-    ? { name }
-    : { name, at: { version: originOf(record).version, isMarker: id.type === "marker" } };
+  const entry = await unlessMissing(() => options.depot.versions.s3.find(grant, name as FileName, id));
+  return { name, entry: entry ?? (id.type === "marker" ? id : undefined) };
 }

@@ -1,5 +1,5 @@
 import type { Retention } from "../../../catalog/attributes.ts";
-import { versionIdOf } from "../../../depot/s3-versions/version-id.ts";
+import { versionIdOf } from "../../../depot/history/version-id.ts";
 import { sendNothing, sendXml } from "../answer.ts";
 import { noSuchVersion, S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { RulesChange } from "../../../catalog/rules.ts";
-import type { VersionsPage, VersionsPlace } from "../../../depot/s3-versions/list.ts";
+import type { VersionsPage, VersionsCursor } from "../../../depot/history/s3-list.ts";
 import { sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
@@ -73,10 +73,10 @@ export async function switchVersions(
 /** Whether S3 shows any version or delete marker of the bucket: not what deposito itself keeps to be had back. */
 export async function hasVersions({ depot }: S3Options, { grant, bucket }: S3Exchange): Promise<boolean> {
   const prefix = prefixOf(bucket);
-  let after: VersionsPlace | undefined = { name: prefix };
+  let after: VersionsCursor | undefined = { name: prefix };
   while (after !== undefined) {
     const page: VersionsPage = await depot.versions.s3.list({ grant, prefix, delimiter: undefined, after, limit: 1 });
-    if (page.entries.length > 0) return true;
+    if (page.lines.length > 0) return true;
     after = page.next;
   }
   return false;

@@ -7,8 +7,8 @@ const fewestRows = 8;
 const firstRows = 64;
 const mostRows = 1024;
 
-/** The rows of a range, one after the other, with leaps. They are read some at a time, fewer after a leap. */
-export class Line {
+/** The rows of a range, one after the other. They are read some at a time, and fewer after a leap. */
+export class RowStream {
   readonly #catalog: CatalogReader;
   readonly #turns: Turns;
   readonly #before: Uint8Array;

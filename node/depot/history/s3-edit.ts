@@ -5,15 +5,15 @@ import { recordTag } from "../../catalog/preconditions.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import { requireWrite } from "../allowed.ts";
-import type { DepotOptions } from "../options.ts";
 import { proposeAs } from "../propose.ts";
 import type { Asked } from "../types.ts";
-import { findVersion } from "./history.ts";
+import { type HistoryOptions, sourceOf } from "./options.ts";
+import { findS3Entry } from "./s3-find.ts";
 import type { VersionId } from "./version-id.ts";
 
 export interface VersionEdit extends Pick<Asked, "grant" | "hasLeft" | "commands"> {
   readonly name: FileName;
-  readonly id: Exclude<VersionId, { readonly type: "marker" }>;
+  readonly id: VersionId;
   /** What is left out stays. */
   readonly attributes: FileAttributes;
   /** Who asks may shorten a retention of the mode `governance`. */
@@ -26,20 +26,22 @@ export interface VersionEdit extends Pick<Asked, "grant" | "hasLeft" | "commands
 const mostAttempts = 32;
 
 /**
- * Changes what is said of a version, present or former. Undefined: there is none of this id.
+ * Changes the attributes of a version, current or not. Undefined: there is none of this id.
  * @throws {DepositoError} `forbidden`, `no-quorum`
  */
 export async function editVersion(
-  { replication, clock }: DepotOptions,
+  options: HistoryOptions,
   { grant, hasLeft, commands, name, id, expect, ...terms }: VersionEdit,
 ): Promise<FileRecord | undefined> {
+  const { replication, clock } = options;
   const { clientId } = grant;
   requireWrite(grant, name);
   const former = commands?.former(replication.catalog);
   if (former?.type === "edited") return former.record;
   for (let attempt = 1; attempt <= mostAttempts; attempt++) {
-    const record = await findVersion(replication.catalog, { clientId, name }, id);
-    if (record === undefined) return undefined;
+    const entry = await findS3Entry(sourceOf(options), { clientId, name }, id);
+    if (entry?.type !== "version") return undefined;
+    const { record } = entry;
     expect?.(record);
     const command = commands?.next();
     const outcome = await proposeAs(grant, replication, {

@@ -1,0 +1,94 @@
+/**
+ * The two ways in which a version becomes the current file of a name again. Most versions move, which copies no byte. A copy is
+ * made of what must stay where it is: a version of S3, a locked file, and a file outside the folder that is reverted.
+ */
+import { DepositoError } from "../../base/errors.ts";
+import { parseReplicaCount } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { passingCopy } from "../../base/passing-bytes.ts";
+import { isS3Version } from "../../catalog/history/entries.ts";
+import { hasStoredModel } from "../../catalog/level.ts";
+import { isLocked } from "../../catalog/locks.ts";
+import { storingMembers } from "../../catalog/members.ts";
+import { type FileName, nameBefore } from "../../catalog/names.ts";
+import { readLevel } from "../../catalog/tables.ts";
+import type { CommandOf, FileRecord, Preconditions } from "../../catalog/types.ts";
+import { hasPublicAcl } from "../../catalog/visibility.ts";
+import { chooseNodes } from "../choose-nodes.ts";
+import { comeBack } from "../released/versions.ts";
+import { type RetrieveOptions, retrievalOf } from "../retrieve.ts";
+import type { Asked, DepositAnswer, DepositRequest } from "../types.ts";
+import type { HistoryOptions } from "./options.ts";
+
+export type RestoreOptions = HistoryOptions &
+  RetrieveOptions & { readonly deposit: (request: DepositRequest) => Promise<DepositAnswer> };
+
+/**
+ * The command that moves the version to `name`; undefined: it has to be copied. `within`: it may be taken from other names that
+ * begin with this.
+ */
+export function restoreCommand(
+  options: RestoreOptions,
+  source: FileRecord,
+  { name, within, seen }: Pick<CommandOf<"restore">, "name" | "within" | "seen">,
+): CommandOf<"restore" | "edit"> | undefined {
+  const at = options.clock.wallMs();
+  if (!hasStoredModel(readLevel(options.replication.catalog))) return comeBack(source, name, at);
+  const from = nameBefore(source.name) ?? source.name;
+  const isInside = from === name || (within !== undefined && from.startsWith(within));
+  if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
+  const { clientId, blob, holders } = source;
+  const { blobId, sizeBytes } = blob;
+  // Only another folder can have another count.
+  const ranking =
+    from === name
+      ? []
+      : chooseNodes(
+          options,
+          blobId,
+          sizeBytes,
+          () => 0,
+          holders.map(({ node }) => node),
+        ).ranking;
+  const defaultReplicas = parseReplicaCount(options.defaultReplicas);
+  invariant(defaultReplicas !== undefined, () => `default replica count ${options.defaultReplicas}`);
+  return { type: "restore", clientId, name, blobId, ranking, defaultReplicas, within, seen, at };
+}
+
+/** Deposits the bytes and the metadata of a version under `name`. @throws {DepositoError} as a deposit does */
+export async function restoreByCopy(
+  options: RestoreOptions,
+  source: FileRecord,
+  request: Asked & { readonly name: FileName; readonly preconditions: Preconditions },
+): Promise<FileRecord> {
+  const { replication } = options;
+  const { clientId, blob, contentType, attributes } = source;
+  const isPublic = hasPublicAcl(replication.catalog, clientId, nameBefore(source.name) ?? source.name, source);
+  const mostReplicas = storingMembers(replication.members()).length;
+  const replicas = source.hasUsualCount === true ? undefined : Math.min(source.replicas, mostReplicas);
+  const { record } = await options.deposit({
+    ...request,
+    terms: { replicas, contentType, attributes: { ...attributes, retention: undefined, isHeld: undefined, isPublic } },
+    isNewVersion: true,
+    isRevert: true,
+    copies: source,
+    body: bytesOf(options, source, request),
+    declaredBytes: blob.sizeBytes,
+    declaredSha256: blob.sha256,
+    bodyAwaited: false,
+    wantBody: () => undefined,
+  });
+  return record;
+}
+
+/** Read only where no holder can copy its own replica. */
+async function* bytesOf(options: RestoreOptions, source: FileRecord, { whenLeft }: Asked): AsyncGenerator<Uint8Array> {
+  const gone = new AbortController();
+  const stopWatching = whenLeft?.(() => gone.abort(new DepositoError("upload-aborted", "the client went away")));
+  try {
+    for await (const piece of retrievalOf(options, source).read({ start: 0, end: source.blob.sizeBytes }, gone.signal))
+      yield passingCopy(piece);
+  } finally {
+    stopWatching?.();
+  }
+}

@@ -1,0 +1,269 @@
+/**
+ * Makes a folder what it was at a time, a page of names for each request.
+ *
+ *   the history of each name ──► what it held then ──► follow its moves ──► move it back, copy it back, or delete what came later
+ *
+ * Nothing is lost by it, and nothing outside the folder changes: so a revert can be reverted.
+ */
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import type { LogIndex } from "../../base/ids.ts";
+import { readsAlike } from "../../catalog/attributes.ts";
+import { originOf } from "../../catalog/file-changes.ts";
+import { allFolders, rulesIn, rulesOf } from "../../catalog/folders/lookup.ts";
+import { keptFor } from "../../catalog/history/entries.ts";
+import { type Past, PastFinder } from "../../catalog/history/past.ts";
+import { followMoves } from "../../catalog/history/read-entry.ts";
+import { countPresent } from "../../catalog/holders.ts";
+import { hasStoredModel } from "../../catalog/level.ts";
+import { type FileName, nameBefore } from "../../catalog/names.ts";
+import { fileTag } from "../../catalog/preconditions.ts";
+import { refusalError } from "../../catalog/refusal-error.ts";
+import { type FileRules, rulesFor } from "../../catalog/rules.ts";
+import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
+import type { FileCommand, FileRecord, Preconditions, WallMs } from "../../catalog/types.ts";
+import { forbidden, withoutCounts } from "../allowed.ts";
+import { BatchOrders } from "../many/batch-orders.ts";
+import type { ManyCommands } from "../many/many-commands.ts";
+import { proposeAllAs } from "../propose.ts";
+import type { Asked } from "../types.ts";
+import { sourceOf } from "./options.ts";
+import { HistoryReader } from "./reader.ts";
+import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
+import { lossByRevert } from "./revert.ts";
+
+export interface FolderRevert extends Pick<Asked, "grant" | "hasLeft" | "whenLeft"> {
+  /** Where the request may be repeated: then each file goes back once, whatever has become of it since. */
+  readonly commands?: ManyCommands | undefined;
+  /** What the names begin with. */
+  readonly folder: string;
+  /** Only the file whose whole name is `folder`. */
+  readonly isExact?: boolean | undefined;
+  readonly to: WallMs;
+  /** Only says what would come of it. */
+  readonly isDryRun: boolean;
+  /** The last name of the page before. */
+  readonly after: FileName | undefined;
+}
+
+/** Of a part of the folder, so that each request ends soon, and an interrupted one goes on where it was. */
+export interface FolderReverted {
+  /** Files that have their content of then again. */
+  readonly reverted: number;
+  /** Files that came later, and are noncurrent versions now. */
+  readonly removed: number;
+  readonly unchanged: number;
+  /** Names whose content of then is not kept any more, or whose current one would not be: they stay as they are. */
+  readonly lost: readonly FileName[];
+  /** Names that were changed meanwhile, and stay. */
+  readonly busy: readonly FileName[];
+  /** Files that were deleted before this time may have left no trace in the history. */
+  readonly completeSince: WallMs;
+  readonly next: FileName | undefined;
+}
+
+type Result = "reverted" | "removed" | "unchanged" | "lost" | "busy";
+/** What is to be done for a name. */
+type Step =
+  | { readonly type: "nothing"; readonly result: Result }
+  | { readonly type: "command"; readonly result: Result; readonly command: FileCommand }
+  | { readonly type: "copy"; readonly source: FileRecord; readonly preconditions: Preconditions };
+
+/** In one entry of the log. */
+const commandsAtOnce = 256;
+const copiesAtOnce = 8;
+/** Names that are changed or reported. */
+const resultsPerPage = 1024;
+const namesPerPage = 20_000;
+
+/** @throws {DepositoError} `forbidden`, `not-enough-space`, `upload-aborted`, `no-quorum` */
+export async function revertFolder(options: RestoreOptions, request: FolderRevert): Promise<FolderReverted> {
+  const { grant } = request;
+  if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
+  const seen = options.replication.applied;
+  const work = new RevertWork(options, request);
+  const repeated = request.isDryRun ? undefined : repeatedSteps(options, request);
+  let [names, results] = [0, 0];
+  for await (const { name, past } of pastsOf(options, request)) {
+    const planned = stepFor(options, request, { name, past, seen });
+    const step = repeated?.(name, planned) ?? planned;
+    await work.add(name, step);
+    names += 1;
+    results += step.type === "nothing" && step.result === "unchanged" ? 0 : 1;
+    if (names === namesPerPage || results === resultsPerPage) return await work.finish(name);
+  }
+  return await work.finish(undefined);
+}
+
+/** All names behind `after` that have a file or a history, in their order. */
+async function* pastsOf(
+  options: RestoreOptions,
+  { grant, folder, isExact, to, after }: FolderRevert,
+): AsyncGenerator<{ readonly name: FileName; readonly past: Past }> {
+  const prefix = grant.within(folder);
+  if (prefix === undefined) return;
+  const scope = { clientId: grant.clientId, of: { prefix }, after: after && { name: after }, wanted: resultsPerPage };
+  const reader = new HistoryReader(sourceOf(options), scope);
+  for (let entry = await reader.next(); entry !== undefined; ) {
+    const { name } = entry;
+    // A name sorts before all others that begin with it.
+    if (isExact === true && name !== folder) return;
+    const finder = new PastFinder(to);
+    for (; entry?.name === name; entry = await reader.next()) if (!finder.take(entry)) reader.skipName(name);
+    yield { name, past: finder.past };
+  }
+}
+
+function stepFor(
+  options: RestoreOptions,
+  { grant, folder, isExact, to }: FolderRevert,
+  { name, past, seen }: { readonly name: FileName; readonly past: Past; readonly seen: LogIndex },
+): Step {
+  const { catalog } = options.replication;
+  const { clientId } = grant;
+  const nothing = (result: Result): Step => ({ type: "nothing", result });
+  if (past === "lost") return nothing("lost");
+  // Earlier steps may have moved the versions that were read.
+  const current = readFile(catalog, clientId, name);
+  const source = past === "none" ? undefined : followMoves(catalog, clientId, past, (each) => grant.reaches(each));
+  if (past !== "none" && source === undefined) return nothing("lost");
+  if (isSameContent(source, current)) return nothing("unchanged");
+  if (lossByRevert(options, grant, name) !== undefined) return nothing("lost");
+  const preconditions = onlyOver(current);
+  if (source === undefined) {
+    const nowMs = options.clock.wallMs();
+    const { forgottenTo = 0 } = readClient(catalog, clientId) ?? {};
+    if (forgottenTo > to || nowMs - to >= historyMs(rulesOf(catalog, { clientId, name }))) return nothing("lost");
+    const keeps = hasStoredModel(readLevel(catalog))
+      ? ({ isRevert: true } as const)
+      : ({ sparesFormer: true } as const);
+    return {
+      type: "command",
+      result: "removed",
+      command: { type: "remove", clientId, name, preconditions, at: nowMs, ...keeps },
+    };
+  }
+  if (countPresent(source.holders) === 0) return nothing("lost");
+  const command = restoreCommand(options, source, {
+    name,
+    within: isExact === true ? undefined : grant.within(folder),
+    seen,
+  });
+  return command === undefined
+    ? { type: "copy", source, preconditions }
+    : { type: "command", result: "reverted", command };
+}
+
+/** A copy that an earlier revert has made is as good as its source. */
+function isSameContent(one: FileRecord | undefined, other: FileRecord | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other;
+  return (
+    one.blob.sha256 === other.blob.sha256 &&
+    one.contentType === other.contentType &&
+    readsAlike(one.attributes, other.attributes)
+  );
+}
+
+function onlyOver(current: FileRecord | undefined): Preconditions {
+  if (current === undefined) return { ifMatch: undefined, ifNoneMatch: { type: "any" } };
+  return { ifMatch: { type: "tags", tags: [fileTag(current.blob.sha256)] }, ifNoneMatch: undefined };
+}
+
+/** How far back a name's history is complete. */
+function historyMs(rules: FileRules): number {
+  return keptFor(rules, { s3Version: rules.s3Versions === undefined ? undefined : "own" });
+}
+
+/** Where the same request was carried out before: what it did stays done, and what others have changed since stays as it is. */
+function repeatedSteps(
+  { replication: { catalog } }: RestoreOptions,
+  { grant, commands }: FolderRevert,
+): ((name: FileName, planned: Step) => Step) | undefined {
+  const before = commands?.before(catalog);
+  if (before === undefined) return undefined;
+  const results = new Map<FileName, Result>();
+  for (const [name, effects] of before.effects)
+    results.set(nameBefore(name) ?? name, effects.includes("edited") ? "reverted" : "removed");
+  return (name, planned) => {
+    const current = readFile(catalog, grant.clientId, name);
+    const isLater = planned.type !== "nothing" && current !== undefined && originOf(current).version > before.since;
+    const result = results.get(name) ?? (isLater ? "busy" : undefined);
+    return result === undefined ? planned : { type: "nothing", result };
+  };
+}
+
+/** Carries the steps out some at a time, and counts what came of them. */
+class RevertWork {
+  readonly #options: RestoreOptions;
+  readonly #request: FolderRevert;
+  readonly #batches: BatchOrders;
+  readonly #names: Record<Result, FileName[]> = { reverted: [], removed: [], unchanged: [], lost: [], busy: [] };
+  #commands: (Extract<Step, { type: "command" }> & { readonly name: FileName })[] = [];
+  #copies: (Extract<Step, { type: "copy" }> & { readonly name: FileName })[] = [];
+
+  constructor(options: RestoreOptions, request: FolderRevert) {
+    this.#options = options;
+    this.#request = request;
+    this.#batches = new BatchOrders(options.replication, request.commands);
+  }
+
+  async add(name: FileName, step: Step): Promise<void> {
+    if (step.type === "nothing" || this.#request.isDryRun)
+      this.#names[step.type === "copy" ? "reverted" : step.result].push(name);
+    else if (step.type === "command") this.#commands.push({ ...step, name });
+    else this.#copies.push({ ...step, name });
+    if (this.#commands.length === commandsAtOnce || this.#copies.length === copiesAtOnce) await this.#flush();
+  }
+
+  async finish(next: FileName | undefined): Promise<FolderReverted> {
+    await this.#flush();
+    const { reverted, removed, unchanged, lost, busy } = this.#names;
+    const counts = { reverted: reverted.length, removed: removed.length, unchanged: unchanged.length };
+    return { ...counts, lost, busy, completeSince: await this.#completeSince(), next };
+  }
+
+  /** By the shortest history that the folder or any below it keeps. */
+  async #completeSince(): Promise<WallMs> {
+    const { replication, clock } = this.#options;
+    const { grant, folder, isExact } = this.#request;
+    const prefix = grant.within(folder) ?? folder;
+    const all = rulesIn(await allFolders(replication.catalog, grant.clientId));
+    const below = isExact === true ? [] : all.map((each) => each.folder).filter((each) => each.startsWith(prefix));
+    const shortestMs = Math.min(...[prefix, ...below].map((each) => historyMs(rulesFor(all, each))));
+    return Math.max(clock.wallMs() - shortestMs, 0, readClient(replication.catalog, grant.clientId)?.forgottenTo ?? 0);
+  }
+
+  async #flush(): Promise<void> {
+    const { grant, hasLeft } = this.#request;
+    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    const [copies, steps] = [this.#copies, this.#commands];
+    [this.#copies, this.#commands] = [[], []];
+    await Promise.all(copies.map(async (copy) => this.#names[await this.#copy(copy)].push(copy.name)));
+    const orders = steps.map(({ command }) => ({ ...command, asker: { hasLeft } }));
+    const outcomes = orders.length === 0 ? [] : await proposeAllAs(grant, this.#batches, orders);
+    for (const [at, { name, result }] of steps.entries()) {
+      const outcome = outcomes[at];
+      // A file that is to be deleted may have been moved back to its name of then.
+      const isDone = outcome?.type !== "refused" || (result === "removed" && outcome.code === "file-not-found");
+      if (!isDone && outcome.code !== "precondition-failed" && outcome.code !== "file-not-found")
+        throw withoutCounts(grant, refusalError(outcome));
+      this.#names[isDone ? result : "busy"].push(name);
+    }
+  }
+
+  async #copy({
+    name,
+    source,
+    preconditions,
+  }: Extract<Step, { type: "copy" }> & { readonly name: FileName }): Promise<Result> {
+    const { grant, hasLeft, whenLeft } = this.#request;
+    const commands = this.#request.commands?.ofFile({ name, verb: "deposit" });
+    try {
+      await restoreByCopy(this.#options, source, { grant, hasLeft, whenLeft, commands, name, preconditions });
+      return "reverted";
+    } catch (error) {
+      if (hasCode(error, "precondition-failed")) return "busy";
+      if (hasCode(error, "file-lost")) return "lost";
+      throw error;
+    }
+  }
+}

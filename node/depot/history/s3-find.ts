@@ -1,0 +1,110 @@
+/** Finds the entries that S3 lists of one name. */
+import type { BlobId, ClientId } from "../../base/ids.ts";
+import {
+  type EntryRef,
+  type HistoryEntry,
+  isS3Version,
+  type Moved,
+  readEvent,
+  readMarkerPositions,
+} from "../../catalog/history/entries.ts";
+import { entryOf } from "../../catalog/history/read-entry.ts";
+import type { FileName } from "../../catalog/names.ts";
+import { isMigrated } from "../../catalog/released/migrate.ts";
+import { readFile, readFileOf, readFormerNull } from "../../catalog/tables.ts";
+import type { CatalogView } from "../../catalog/types.ts";
+import { HistoryReader, type HistorySource, isCurrent } from "./reader.ts";
+import type { VersionId } from "./version-id.ts";
+
+export type S3Entry = Exclude<HistoryEntry, Moved>;
+
+/** A name of a client, which need not have a file. */
+export interface NamedFile {
+  readonly clientId: ClientId;
+  readonly name: FileName;
+}
+
+const fewEntries = 4;
+
+export function isListed(entry: HistoryEntry): entry is S3Entry {
+  if (entry.type === "moved") return false;
+  return isCurrent(entry) || isS3Version(entry.type === "version" ? entry.record : entry);
+}
+
+/** Whether the entry is from before versioning was enabled. So are all older ones of its name. */
+export function predatesVersioning(entry: HistoryEntry): boolean {
+  if (entry.type === "moved" || isCurrent(entry)) return false;
+  return (entry.type === "version" ? entry.record : entry).s3Version === undefined;
+}
+
+/** The entries of a name, the latest first; with `after`, the noncurrent ones that are older than that. */
+export async function* s3EntriesOf(
+  source: HistorySource,
+  { clientId, name }: NamedFile,
+  after?: EntryRef,
+): AsyncGenerator<S3Entry, undefined> {
+  const reader = new HistoryReader(source, {
+    clientId,
+    of: { name },
+    after: after && { name, entry: after },
+    wanted: fewEntries,
+  });
+  for (let entry = await reader.next(); entry !== undefined && !predatesVersioning(entry); entry = await reader.next())
+    if (isListed(entry) && !(after !== undefined && isCurrent(entry))) yield entry;
+  return undefined;
+}
+
+export async function firstS3Entry(
+  source: HistorySource,
+  of: NamedFile,
+  after?: EntryRef,
+): Promise<S3Entry | undefined> {
+  return (await s3EntriesOf(source, of, after).next()).value;
+}
+
+/** Undefined: the name has no entry with that id. */
+export async function findS3Entry(source: HistorySource, of: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
+  const { catalog } = source;
+  switch (id.type) {
+    case "null": {
+      const entry = nullEntry(catalog, of);
+      return id.seen === undefined || id.seen === (entry && uniqueIdOf(entry)) ? entry : undefined;
+    }
+    case "version": {
+      const record = readFileOf(catalog, id.blobId);
+      const entry = record?.clientId === of.clientId && record.s3Version === "own" ? entryOf(record) : undefined;
+      return entry?.name === of.name ? entry : undefined;
+    }
+    case "marker": {
+      const marker = readEvent(catalog, of.clientId, of.name, id) ?? (await impliedMarkerAt(source, of, id));
+      return marker?.type === "marker" && marker.id === id.id && marker.s3Version === "own" ? marker : undefined;
+    }
+  }
+}
+
+/** Tells an entry from any other that was or will be `null`. */
+export function uniqueIdOf(entry: S3Entry): BlobId {
+  return entry.type === "version" ? entry.record.blob.blobId : entry.id;
+}
+
+function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | undefined {
+  const current = readFile(view, clientId, name);
+  const record = current !== undefined && current.s3Version !== "own" ? current : readFormerNull(view, clientId, name);
+  if (record !== undefined) return entryOf(record);
+  const position = readMarkerPositions(view, clientId, name).null;
+  const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+  return marker?.type === "marker" ? marker : undefined;
+}
+
+/** Until its version is migrated, a marker of level 3 has no row; only the reader shows it. */
+async function impliedMarkerAt(
+  source: HistorySource,
+  of: NamedFile,
+  { id, position }: Extract<VersionId, { type: "marker" }>,
+): Promise<S3Entry | undefined> {
+  const record = readFileOf(source.catalog, id);
+  if (record === undefined || isMigrated(record)) return undefined;
+  for await (const entry of s3EntriesOf(source, of))
+    if (entry.position <= position && !isCurrent(entry)) return entry.position === position ? entry : undefined;
+  return undefined;
+}

@@ -1,0 +1,98 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { rulesOf } from "../../catalog/folders/lookup.ts";
+import { type EntryRef, type HistoryEntry, readMarkerPositions } from "../../catalog/history/entries.ts";
+import type { FileName } from "../../catalog/names.ts";
+import { readFile } from "../../catalog/tables.ts";
+import type { CatalogView } from "../../catalog/types.ts";
+import { groupOf } from "../list.ts";
+import type { ListRequest } from "../types.ts";
+import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./reader.ts";
+import { isListed, predatesVersioning, type S3Entry } from "./s3-find.ts";
+
+/** What a list goes on behind: a group, all entries of a name, or one of them. */
+export interface VersionsCursor {
+  readonly name: string;
+  readonly entry?: EntryRef | undefined;
+  /** The position of the name's current version at that time, 0 for none; undefined where a client has named the entry. */
+  readonly current?: number | undefined;
+}
+
+export interface ListVersionsRequest extends Pick<ListRequest, "grant" | "prefix" | "delimiter" | "limit" | "hasLeft"> {
+  readonly after: VersionsCursor | undefined;
+}
+
+/** A line of the list: a version, a delete marker, or a group as in `ListPage`. */
+export type ListedVersion =
+  | { readonly type: "entry"; readonly entry: S3Entry; readonly isLatest: boolean }
+  | { readonly type: "group"; readonly prefix: string };
+
+export interface VersionsPage {
+  readonly lines: readonly ListedVersion[];
+  readonly next: VersionsCursor | undefined;
+}
+
+/** Some hundredths of a second of work: what S3 does not list is passed over. */
+const mostEntries = 20_000;
+
+/**
+ * What S3 lists of all names that begin with `prefix`, in their order, the latest of each first. A page may be short or empty
+ * and still have a next. @throws {DepositoError} `upload-aborted` once the client has left
+ */
+export async function listS3Versions(source: HistorySource, request: ListVersionsRequest): Promise<VersionsPage> {
+  const { grant, after, limit } = request;
+  const { clientId } = grant;
+  const lines: ListedVersion[] = [];
+  const prefix = grant.within(request.prefix);
+  if (prefix === undefined || limit === 0) return { lines, next: undefined };
+  const tables = mayHaveVersions(source.catalog, clientId, prefix) ? undefined : "current";
+  const reader = new HistoryReader(source, { clientId, of: { prefix }, after, wanted: limit + 1, tables });
+  // With an entry, the page before ended among those that S3 does not list, and has not listed their group.
+  const listedGroup = after === undefined || after.entry !== undefined ? undefined : groupOf(after.name, request);
+  if (listedGroup !== undefined) reader.skipPrefix(listedGroup);
+  let last = after;
+  let listedName = after?.entry === undefined ? undefined : after.name;
+  for (let left = mostEntries; left > 0; left -= 1) {
+    if (left % 1000 === 0 && request.hasLeft?.() === true)
+      throw new DepositoError("upload-aborted", "the client went away");
+    const entry = await reader.next();
+    if (entry === undefined) return { lines, next: undefined };
+    const { name } = entry;
+    if (isCurrent(entry) && name === after?.name && !isStillToList(entry, after)) continue;
+    const current = isCurrent(entry) ? entry.position : name === last?.name ? last.current : 0;
+    const cursor = { name, entry: refOf(entry), current };
+    if (!isListed(entry)) {
+      if (predatesVersioning(entry)) reader.skipName(name);
+      last = cursor;
+      continue;
+    }
+    // One more than asked for tells that there is a next page.
+    if (lines.length === limit) return { lines, next: last };
+    const group = groupOf(name, request);
+    if (group !== undefined) reader.skipPrefix(group);
+    const isLatest =
+      isCurrent(entry) || name !== listedName || (name === after?.name && isLatestMarker(source.catalog, entry));
+    lines.push(group === undefined ? { type: "entry", entry, isLatest } : { type: "group", prefix: group });
+    last = group === undefined ? cursor : { name: group };
+    listedName = name;
+  }
+  return { lines, next: last };
+}
+
+/** An older version becomes current when those of the page before are deleted. Level 3 gave it a new position then. */
+function isStillToList(current: HistoryEntry, { entry, current: before }: VersionsCursor): boolean {
+  if (entry === undefined || current.type !== "version") return false;
+  const hasComeBack = current.record.earlier !== undefined && before !== undefined && current.position > before;
+  return hasComeBack || compareEntries(current, entry) > 0;
+}
+
+function isLatestMarker(view: CatalogView, entry: S3Entry): boolean {
+  if (entry.type !== "marker" || readFile(view, entry.clientId, entry.name) !== undefined) return false;
+  return readMarkerPositions(view, entry.clientId, entry.name).latest === entry.position;
+}
+
+/** Where versioning was never enabled, S3 lists only the current files. */
+function mayHaveVersions(view: CatalogView, clientId: ClientId, prefix: string): boolean {
+  return bucketOf(prefix) === "" || rulesOf(view, { clientId, name: prefix as FileName }).s3Versions !== undefined;
+}

@@ -1,0 +1,105 @@
+/**
+ * Finds the rows that still have the form of level 3, and proposes their migration a page at a time (`catalog/released/migrate.ts`).
+ *
+ *   each client ──► its rules and publications ──► the marker files of its buckets ──► its noncurrent versions ──► finish
+ *
+ * Nothing is remembered: the next leader passes over what is migrated. Current files need no change, and are not read.
+ */
+import type { ClientId } from "../../base/ids.ts";
+import type { Logger } from "../../base/logger.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { readPrefixes } from "../../catalog/folders/lookup.ts";
+import { isS3Version } from "../../catalog/history/entries.ts";
+import {
+  afterFilePrefix,
+  clientRange,
+  fileRange,
+  keyAfter,
+  migrationKey,
+  parseNameIn,
+  publicationsKey,
+  rangeFrom,
+} from "../../catalog/keys.ts";
+import { listedFile } from "../../catalog/listed-file.ts";
+import { type FileName, formerNames, nameBefore } from "../../catalog/names.ts";
+import { isMigrated } from "../../catalog/released/migrate.ts";
+import { clientOfRow } from "../../catalog/tables.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { rangePages } from "./range-pages.ts";
+
+type Group = Pick<Replication, "catalog" | "propose">;
+
+/** Every node applies them, and clients wait for that. */
+const rowsAtOnce = 64;
+
+export class Migration {
+  readonly #options: { readonly group: Group; readonly logger: Logger };
+  #walk: AsyncGenerator<void, void> | undefined;
+
+  constructor(options: { readonly group: Group; readonly logger: Logger }) {
+    this.#options = options;
+  }
+
+  /** Begins again, with the next leader. */
+  reset(): void {
+    this.#walk = undefined;
+  }
+
+  /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the walk begins again then */
+  async step(): Promise<boolean> {
+    if (this.#options.group.catalog.get(migrationKey) === undefined) return false;
+    const walk = (this.#walk ??= this.#migrateAll());
+    const { done = false } = await walk.next();
+    if (done) this.reset();
+    return true;
+  }
+
+  async *#migrateAll(): AsyncGenerator<void, void> {
+    const { group, logger } = this.#options;
+    logger.info("migrating the settings of folders and the versions of files to level 4");
+    for await (const rows of rangePages(group, clientRange(undefined)))
+      for (const { clientId, hasRules } of rows.map(clientOfRow)) {
+        if (hasRules === true || group.catalog.get(publicationsKey(clientId)) !== undefined)
+          await group.propose({ type: "migrate", clientId, buckets: [], versions: [] });
+        yield* migrateMarkers(group, clientId);
+        yield* migrateVersions(group, clientId, "");
+      }
+    await group.propose({ type: "finish-migration" });
+    logger.info("the migration to level 4 is finished");
+  }
+}
+
+/** A marker file is the first of its bucket, so the rest of each bucket is passed over. */
+async function* migrateMarkers(group: Group, clientId: ClientId): AsyncGenerator<void, void> {
+  for (let range = fileRange(clientId, "", undefined); ; ) {
+    const rows = await group.catalog.range({ ...range, limit: rowsAtOnce });
+    const names = rows.map(({ key }) => parseNameIn(key));
+    const buckets = names.filter(
+      (name) => name === bucketOf(name) && readPrefixes(group.catalog, clientId, name).length === 0,
+    );
+    if (buckets.length > 0) await group.propose({ type: "migrate", clientId, buckets, versions: [] });
+    const last = rows.at(-1);
+    if (last === undefined || rows.length < rowsAtOnce) return;
+    const bucket = bucketOf(parseNameIn(last.key));
+    range = rangeFrom(range, bucket === "" ? keyAfter(last.key) : afterFilePrefix(clientId, bucket));
+    yield;
+  }
+}
+
+/** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. */
+export async function* migrateVersions(group: Group, clientId: ClientId, prefix: string): AsyncGenerator<void, void> {
+  let listed: FileName | undefined;
+  for await (const rows of rangePages(group, fileRange(clientId, formerNames(prefix), undefined))) {
+    const versions = rows.flatMap((row) => {
+      const file = listedFile(clientId, row);
+      const isNewest = listed !== nameBefore(file.name);
+      if (isS3Version(file)) listed = nameBefore(file.name);
+      return isMigrated(file) ? [] : { name: file.name, isNewest };
+    });
+    for (let at = 0; at < versions.length; at += rowsAtOnce) {
+      await group.propose({ type: "migrate", clientId, buckets: [], versions: versions.slice(at, at + rowsAtOnce) });
+      yield;
+    }
+    yield;
+  }
+}
