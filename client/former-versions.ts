@@ -105,13 +105,13 @@ export const folderReverted = z
     unchanged: wholeNumber,
     lost: wholeNumber.meta({ description: "Files whose content of then is not kept any more: they stay as they are" }),
     busy: wholeNumber.meta({ description: "Files that were changed meanwhile, and stay" }),
+    revertedNames: z.array(z.string()).optional().meta({ description: "The files that `reverted` counts" }),
+    deletedNames: z.array(z.string()).optional().meta({ description: "The files that `deleted` counts" }),
     lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
     busyNames: z.array(z.string()).optional().meta({ description: "The files that `busy` counts" }),
-    completeSince: time
-      .optional()
-      .meta({
-        description: "If `to` is earlier, files of then may be missing that the history does not name any more",
-      }),
+    completeSince: time.optional().meta({
+      description: "If `to` is earlier, files of then may be missing that the history does not name any more",
+    }),
     next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
     plannedAt: time
       .optional()

@@ -41,11 +41,12 @@ export class RequestAudit implements Audit {
   }
 
   end(): void {
-    const { request, response } = this.#exchange;
+    const { request, response, target } = this.#exchange;
     this.#hasEnded = true;
     const status = response.headersSent ? response.statusCode : 0;
     if (reading.test(request.method) && response.locals.route !== backup && !turnedAway.includes(status)) return;
-    const facts = { status, outcome: outcomeOf(response) };
+    const isDryRun = new URLSearchParams(target.query).get("dryRun") === "true";
+    const facts = { status, outcome: outcomeOf(response), ...(isDryRun && { dryRun: true }) };
     const files = this.#files();
     if (files.length === 0) this.#note(facts);
     for (const { name } of files) this.#note({ ...facts, name, ...this.#ownChanges.get(name) });

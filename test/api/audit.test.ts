@@ -303,3 +303,15 @@ test("Audit log: names the files of a client that an operator removes", async (t
   await http.delete(`/v1/clients/${client.clientId}`).set("Authorization", `Bearer ${adminToken}`).expect(200);
   assert.deepEqual(await changes(), [{ outcome: "done", change: "delete-version", name: "a" }]);
 });
+
+test("Audit log: a dry run is marked as one", async (t) => {
+  const { log, lines } = openLog(t);
+  const { http, client } = await startApi({ audit: log });
+  for (const query of ["?dryRun=true", ""])
+    await http.patch(`/v1/rules${query}`).set("Authorization", client.basic).send({ folder: "a/", deleteAfterDays: 1 });
+  const requests = (await lines()).filter(({ status }) => status === 200);
+  assert.deepEqual(
+    requests.map(({ dryRun }) => dryRun),
+    [true, undefined],
+  );
+});

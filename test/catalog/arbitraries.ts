@@ -17,7 +17,9 @@ import {
 } from "../../node/base/ids.ts";
 import { rights } from "../../node/catalog/access-keys.ts";
 import { type FileAttributes, retentionModes } from "../../node/catalog/attributes.ts";
-import { namesIn } from "../../node/catalog/command-layouts.ts";
+import { fileTypes, namesIn } from "../../node/catalog/command-layouts.ts";
+import { type BucketSettings, ownerships, publicBlocks } from "../../node/catalog/folders/folder.ts";
+import { entryTypes } from "../../node/catalog/history/entries.ts";
 import { type FileName, parseFileName } from "../../node/catalog/names.ts";
 import type { PublicName } from "../../node/catalog/publications.ts";
 import type { FolderRules, Rules, S3Versions } from "../../node/catalog/rules.ts";
@@ -112,6 +114,8 @@ export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<Omit<ClientRec
     usedAt: anyWhole,
     hasRules: fc.constant(true),
     forgottenTo: anyWhole,
+    versionBytes: anyWhole,
+    folders: record({ count: anyWhole, changedBy: anyWhole.map(logIndex) }),
     former: record({ files: anyWhole, bytes: anyWhole }),
   },
 );
@@ -156,7 +160,16 @@ const anyFacts = record({ blobId: anyBlobId, sizeBytes: anyWhole, sha256: anySha
 const anyHow = fc.constantFrom("replaced" as const, "removed" as const);
 type FileExtras = Pick<
   FileRecord,
-  "modifiedAt" | "attributes" | "hasUsualCount" | "origin" | "earlier" | "ended" | "renewedAt" | "s3Version"
+  | "modifiedAt"
+  | "attributes"
+  | "hasUsualCount"
+  | "origin"
+  | "earlier"
+  | "ended"
+  | "renewedAt"
+  | "s3Version"
+  | "namedAt"
+  | "aclEpoch"
 >;
 export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, keyof FileExtras>, FileExtras>(
   {
@@ -179,6 +192,8 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     earlier: fc.array(record({ from: anyWhole, to: anyWhole, how: anyHow }), { maxLength: 3 }),
     ended: record({ how: anyHow, at: anyWhole }),
     s3Version: fc.constantFrom("own", "null", "over"),
+    namedAt: anyWhole,
+    aclEpoch: anyWhole,
   },
 );
 
@@ -252,7 +267,73 @@ const anyRules = {
   lifecycle: anyText,
 };
 
+const mark = fc.constant(true as const);
+const anyEntry = record({ type: fc.constantFrom(...entryTypes), position: anyWhole.map(version) });
+const anyFolderRules = fc.array(withOptional<Pick<FolderRules, "folder">, Rules>({ folder: anyText }, anyRules), {
+  maxLength: 3,
+});
+const anySettings = {
+  tags: anyTable,
+  cors: anyText,
+  ownership: fc.constantFrom(...ownerships),
+  blocks: fc.subarray([...publicBlocks]),
+  isSuspended: mark,
+};
+const ofBucket = { clientId: anyClientId, folder: anyText };
+const ofName = { clientId: anyClientId, name: anyName, at: anyWhole };
+
+const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
+  withOptional(
+    {
+      type: fc.constant("restore" as const),
+      ...ofName,
+      blobId: anyBlobId,
+      ranking: anyRanking,
+      defaultReplicas: anyCount,
+    },
+    { within: anyText, seen: anyWhole.map(logIndex), expiryAt: anyWhole, ...asked },
+  ),
+  withOptional(
+    { type: fc.constant("remove-entry" as const), ...ofName, entry: anyEntry },
+    { next: anyEntry, wasLatest: mark, mayShorten: mark, expiryAt: anyWhole, ...asked },
+  ),
+  withOptional(
+    { type: fc.constant("create-bucket" as const), ...ofBucket, at: anyWhole },
+    {
+      settings: withOptional<object, BucketSettings>({}, anySettings),
+      hasLocks: mark,
+      listedAs: anyPublicName,
+      ...asked,
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("set-bucket" as const),
+      ...ofBucket,
+      change: withOptional({}, { tags: orNull(anyTable), cors: orNull(anyText), blocks: orNull(anySettings.blocks) }),
+      at: anyWhole,
+    },
+    asked,
+  ),
+  withOptional(
+    { type: fc.constant("set-bucket-rules" as const), ...ofBucket, seen: anySha256, rules: anyFolderRules },
+    asked,
+  ),
+  withOptional(
+    { type: fc.constant("delete-bucket" as const), ...ofBucket, at: anyWhole },
+    { emptyAt: anyWhole.map(logIndex), ...asked },
+  ),
+  record({
+    type: fc.constant("migrate" as const),
+    clientId: anyClientId,
+    buckets: fc.array(anyText, { maxLength: 3 }),
+    versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
+  }),
+  fc.constant({ type: "finish-migration" }),
+];
+
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
+  ...commandsOfLevel4,
   withOptional(
     {
       type: fc.constant("register-client" as const),
@@ -317,9 +398,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       type: fc.constant("replace-rules" as const),
       clientId: anyClientId,
       seen: anySha256,
-      rules: fc.array(withOptional<Pick<FolderRules, "folder">, Rules>({ folder: anyText }, anyRules), {
-        maxLength: 3,
-      }),
+      rules: anyFolderRules,
     },
     { provenBy: anyMark, keepsAnswer: fc.constant(true as const) },
   ),
@@ -366,6 +445,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       renews: anyBlobId,
       attributes: anyAttributes,
       isNewVersion: fc.constant(true as const),
+      isRevert: mark,
       completes: record({ name: anyName, partsBytes: anyWhole }),
       expiryAt: anyWhole,
       sparesFormer: fc.constant(true as const),
@@ -392,6 +472,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
       seen: anyWhole.map(logIndex),
+      defaultReplicas: anyCount,
       expiryAt: anyWhole,
       mayShorten: fc.constant(true as const),
       ...asked,
@@ -408,6 +489,8 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     {
       isForGood: fc.constant(true as const),
       agesFrom: anyWhole,
+      isRevert: mark,
+      isEviction: mark,
       expiryAt: anyWhole,
       blobId: anyBlobId,
       mayShorten: fc.constant(true as const),
@@ -448,8 +531,8 @@ const anyBatch: fc.Arbitrary<Command> = fc
   .map((all) => {
     const taken = new Set<string>();
     return all.filter((command): command is FileCommand => {
-      if (command.type !== "deposit" && command.type !== "edit" && command.type !== "remove") return false;
-      const names = namesIn(command);
+      if (!fileTypes.some((type) => type === command.type)) return false;
+      const names = namesIn(command as FileCommand);
       const isApart = names.every((name) => !taken.has(name));
       for (const name of names) taken.add(name);
       return isApart;

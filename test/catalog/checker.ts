@@ -1,19 +1,26 @@
 /** What must be true of every catalog, recomputed from its rows alone. */
 import assert from "node:assert/strict";
+import type { ClientId } from "../../node/base/ids.ts";
 import { decodeKeyId } from "../../node/catalog/access-keys.ts";
 import { isRecentCommand } from "../../node/catalog/apply.ts";
 import { DigestAccumulator, digestHex } from "../../node/catalog/digest.ts";
+import { bucketOf, decodeFolder, type Folder } from "../../node/catalog/folders/folder.ts";
+import { readPrefixes } from "../../node/catalog/folders/lookup.ts";
+import { eventOfRow, type HistoryEvent, isS3Version, readMarkerPositions } from "../../node/catalog/history/entries.ts";
 import {
   blobRange,
   clientRange,
   endingsAfter,
   everyFile,
+  folderRange,
   parseEndingKey,
   parseFileKey,
+  textAfterClient,
 } from "../../node/catalog/keys.ts";
 import { placementMembers } from "../../node/catalog/members.ts";
 import { formerName, nameBefore } from "../../node/catalog/names.ts";
 import { readPublications } from "../../node/catalog/publications.ts";
+import { isMigrated } from "../../node/catalog/released/migrate.ts";
 import { decodeFormerNull } from "../../node/catalog/row-codec.ts";
 import { blobOfRow, clientOfRow, fileOfRow, readMembers, taskOfRow } from "../../node/catalog/tables.ts";
 import { addFileTotals, addNodeTotals, noFileTotals, noTotals, totalsOf } from "../../node/catalog/totals.ts";
@@ -29,6 +36,8 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkHolders(catalog, files, isUnsettled);
   checkEndings(catalog, files);
   checkFormerNulls(catalog, files);
+  checkMarkers(catalog, files);
+  checkFolders(catalog);
   checkPublications(catalog);
   checkRecentCommands(catalog);
 }
@@ -74,6 +83,8 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
     const former = files.filter((file) => isOwn(file) && file.ended !== undefined);
     const formerBytes = sum(former.map(({ blob }) => blob.sizeBytes));
     assert.deepEqual(client.former ?? { files: 0, bytes: 0 }, { files: former.length, bytes: formerBytes });
+    const listed = former.filter((file) => isS3Version(file) && isMigrated(file));
+    assert.equal(client.versionBytes ?? 0, sum(listed.map(({ blob }) => blob.sizeBytes)));
     assert.equal(client.files, own.length);
     assert.equal(client.bytes, sum(own.map(({ blob }) => blob.sizeBytes)));
     assert.equal(client.replicaBytes, sum(own.map(({ blob, replicas }) => blob.sizeBytes * replicas)));
@@ -87,7 +98,8 @@ function checkEndings(catalog: TestCatalog, files: readonly FileRecord[]): void 
     ended === undefined ? [] : { clientId, endedAt: ended.at, blobId: blob.blobId },
   );
   const text = (some: typeof found) => some.map((each) => JSON.stringify(each)).toSorted();
-  assert.deepEqual(text(found), text(former));
+  const events = allEvents(catalog).map(({ clientId, at, id }) => ({ clientId, endedAt: at + 1, blobId: id }));
+  assert.deepEqual(text(found), text([...former, ...events]));
   for (const { name, ended } of files) assert.equal(nameBefore(name) !== undefined, ended !== undefined, name);
 }
 
@@ -102,10 +114,53 @@ function checkFormerNulls(catalog: TestCatalog, files: readonly FileRecord[]): v
   assert.deepEqual(found.toSorted(), former.map(({ clientId, name }) => `${clientId} ${name}`).toSorted());
 }
 
+export function allEvents(catalog: TestCatalog): readonly HistoryEvent[] {
+  return catalog.range({ from: Buffer.of(0x36), before: Buffer.of(0x37) }).map(eventOfRow);
+}
+
+/** The rows that point at delete markers point at the right ones, and a name has one entry `null` at most. */
+function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  const markers = allEvents(catalog).filter((event) => event.type === "marker" && isS3Version(event));
+  const byName = Map.groupBy(markers, ({ clientId, name }) => `${clientId} ${name}`);
+  const rows = catalog.range({ from: Buffer.of(0x33), before: Buffer.of(0x34) });
+  for (const { key } of rows) {
+    const { clientId, name } = parseFileKey(Buffer.concat([Buffer.of(0x30), key.subarray(1)]));
+    const { latest } = readMarkerPositions(catalog, clientId, name);
+    const positions = byName.get(`${clientId} ${name}`)?.map(({ position }) => position) ?? [];
+    assert.ok(positions.length > 0 && (latest === undefined || positions.includes(latest)), `the markers of ${name}`);
+  }
+  for (const { clientId, name, position } of markers.filter(({ s3Version }) => s3Version === "null")) {
+    assert.equal(readMarkerPositions(catalog, clientId, name).null, position);
+    const isNull = (file: FileRecord) => file.s3Version === "null" && nameBefore(file.name) === name;
+    assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `two entries null of ${name}`);
+  }
+}
+
+function foldersOf(catalog: TestCatalog, clientId: ClientId): readonly Folder[] {
+  return catalog.range(folderRange(clientId)).map(({ key, value }) => decodeFolder(textAfterClient(key), value));
+}
+
+/** Each folder is in the index of its bucket, and counted. */
+function checkFolders(catalog: TestCatalog): void {
+  let buckets = 0;
+  for (const { clientId, folders } of allClients(catalog)) {
+    const prefixes = foldersOf(catalog, clientId).map(({ prefix }) => prefix);
+    assert.equal(folders?.count ?? 0, prefixes.length);
+    for (const [bucket, its] of Map.groupBy(prefixes, bucketOf)) {
+      assert.deepEqual(readPrefixes(catalog, clientId, bucket), its);
+      buckets += 1;
+    }
+  }
+  assert.equal(catalog.range({ from: Buffer.of(0x2e), before: Buffer.of(0x2f) }).length, buckets);
+}
+
 /** Each public folder has a name of its own, and each public name a folder. */
 function checkPublications(catalog: TestCatalog): void {
   const owners = allClients(catalog).flatMap(({ clientId }) =>
-    readPublications(catalog, clientId).map(({ name }) => `${name} ${clientId}`),
+    [
+      ...readPublications(catalog, clientId),
+      ...foldersOf(catalog, clientId).flatMap(({ publication }) => publication ?? []),
+    ].map(({ name }) => `${name} ${clientId}`),
   );
   const names = catalog.range({ from: Buffer.of(0x2c), before: Buffer.of(0x2d) });
   const named = names.map(({ key, value }) => `${Buffer.from(key).toString("latin1", 1)} ${decodeKeyId(value)}`);

@@ -259,6 +259,11 @@ export class TestCatalog implements CatalogView {
   }
 }
 
+/** A catalog of the last release. */
+export function atLevel3(): TestCatalog {
+  return new TestCatalog({ ...founding(nodes(3)), level: 3 });
+}
+
 /** What a command would come to, and change, at the end of the log. */
 export function decided(catalog: TestCatalog, command: Command) {
   const draft = new Draft(catalog);

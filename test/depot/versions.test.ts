@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { version } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import { ManyCommands } from "../../node/depot/many/many-commands.ts";
 import { placeOf, type VersionsRequest } from "../../node/depot/history/list.ts";
+import type { FolderReverted } from "../../node/depot/history/revert-folder.ts";
+import { ManyCommands } from "../../node/depot/many/many-commands.ts";
 import { collect, DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 import { grantOf } from "../support/grants.ts";
 
@@ -22,7 +23,7 @@ async function put(name: string, ...contents: readonly string[]): Promise<readon
   return versions;
 }
 
-function remove(name: string): Promise<void> {
+function remove(name: string): Promise<unknown> {
   cluster.clock.advance(1000);
   return cluster.node(1).depot.remove(parseFileName(name), { grant: cluster.grant, ...noPreconditions });
 }
@@ -39,6 +40,10 @@ function listed(of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}, 
 }
 async function placesOf(...asked: Parameters<typeof listed>): Promise<readonly string[]> {
   return (await listed(...asked)).versions.map(({ record }) => `${placeOf(record).name} ${placeOf(record).version}`);
+}
+
+function counted({ reverted, removed, unchanged, lost, busy, next }: FolderReverted) {
+  return { reverted: reverted.length, removed: removed.length, unchanged, lost: lost.length, busy: busy.length, next };
 }
 
 /** A further key of the client. */
@@ -147,7 +152,7 @@ test("Versions: a folder is again what it was at a time, as often as one likes",
   const atMorning = ["deleted old", "kept old", "spoiled old"];
   const atNoon = ["deleted old", "kept old", "new new", "spoiled spoiled"];
   const atNight = ["kept old", "new new", "spoiled worse"];
-  const plan = await versions.revertFolder({ ...request, to: morningMs, isDryRun: true });
+  const plan = counted(await versions.revertFolder({ ...request, to: morningMs, isDryRun: true }));
   assert.deepEqual(plan, { reverted: 2, removed: 1, unchanged: 1, lost: 0, busy: 0, next: undefined });
   assert.deepEqual(await contents(), atNight);
   for (const [to, expected] of [
@@ -174,7 +179,9 @@ test("Versions: a folder revert finds the content of files whose count or tags w
   for (const name of ["edited/tag", "edited/deleted-once"].map(parseFileName))
     await depot.edit({ grant, name, terms: { attributes: { tags: { a: "b" } } }, preconditions: noPreconditions });
   for (const name of ["count", "tag"]) await put(`edited/${name}`, "spoiled");
-  const result = await depot.versions.revertFolder({ grant, folder: "edited/", to, after: undefined, isDryRun: false });
+  const result = counted(
+    await depot.versions.revertFolder({ grant, folder: "edited/", to, after: undefined, isDryRun: false }),
+  );
   assert.deepEqual(result, { reverted: 2, removed: 0, unchanged: 1, lost: 0, busy: 0, next: undefined });
   for (const name of ["count", "tag", "deleted-once"])
     assert.equal(String(await cluster.retrieve(0, `edited/${name}`)), "sound");
@@ -186,14 +193,14 @@ test("Versions: a file stays as it is where its former content is not kept, or n
   const beforeMs = cluster.clock.wallMs();
   await put("short/new", "new");
   const request = { grant: cluster.grant, folder: "short/", hasLeft: undefined, after: undefined, isDryRun: false };
-  const { lost, removed } = await versions.revertFolder({ ...request, to: beforeMs });
+  const { lost, removed } = counted(await versions.revertFolder({ ...request, to: beforeMs }));
   assert.deepEqual([lost, removed], [1, 0]);
   assert.equal(String(await cluster.retrieve(0, "short/new")), "new");
   await rules.set(cluster.grant, "short/", { keepFormerMs: dayMs });
   await put("short/new", "newer");
   const thenMs = cluster.clock.wallMs() - 1;
   await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
-  assert.equal((await versions.revertFolder({ ...request, to: thenMs })).lost, 1);
+  assert.equal(counted(await versions.revertFolder({ ...request, to: thenMs })).lost, 1);
   assert.equal(String(await cluster.retrieve(0, "short/new")), "newer");
 });
 
@@ -211,9 +218,9 @@ test("Versions: a folder that goes back keeps a file whose version of then the g
   const laterMs = cluster.clock.wallMs();
   await put("full/later", "new");
   const request = { grant: cluster.grant, folder: "full/", hasLeft: undefined, after: undefined, isDryRun: false };
-  const { removed, lost, unchanged } = await depot.versions.revertFolder({ ...request, to: thenMs });
+  const { removed, lost, unchanged } = counted(await depot.versions.revertFolder({ ...request, to: thenMs }));
   assert.deepEqual([removed, lost, unchanged], [0, 2, 1], "it is not known any more which of them were there");
-  assert.equal((await depot.versions.revertFolder({ ...request, to: laterMs })).removed, 1);
+  assert.equal((counted(await depot.versions.revertFolder({ ...request, to: laterMs })).removed, 1));
 });
 
 test("Versions: a key sees those of its folder, and only one that writes brings any back or ends them", async () => {
@@ -246,7 +253,7 @@ test("Versions: a page that is said to go on before a folder begins with the fol
     ["d/gone"],
   );
   const request = { grant, folder: "d/", hasLeft: undefined, after: after.name, isDryRun: false, to: beforeMs };
-  const { reverted } = await cluster.node(0).depot.versions.revertFolder(request);
+  const { reverted } = counted(await cluster.node(0).depot.versions.revertFolder(request));
   assert.deepEqual([reverted, await placesOf({ prefix: "c/" })], [1, [`c/gone ${away}`]]);
 });
 
@@ -302,7 +309,7 @@ test("Versions: two nodes that carry the same request out bring each file back o
     await other.depot.versions.revertFolder(asked("race/a"));
     return await decided.mock.calls[0]?.result;
   });
-  assert.equal((await depot.versions.revertFolder(asked("race/"))).reverted, 2);
+  assert.equal((counted(await depot.versions.revertFolder(asked("race/"))).reverted, 2));
   assert.deepEqual(
     await Promise.all(["race/a", "race/b"].map(async (name) => String(await cluster.retrieve(2, name)))),
     ["old", "old"],

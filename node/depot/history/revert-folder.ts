@@ -48,9 +48,9 @@ export interface FolderRevert extends Pick<Asked, "grant" | "hasLeft" | "whenLef
 /** Of a part of the folder, so that each request ends soon, and an interrupted one goes on where it was. */
 export interface FolderReverted {
   /** Files that have their content of then again. */
-  readonly reverted: number;
+  readonly reverted: readonly FileName[];
   /** Files that came later, and are noncurrent versions now. */
-  readonly removed: number;
+  readonly removed: readonly FileName[];
   readonly unchanged: number;
   /** Names whose content of then is not kept any more, or whose current one would not be: they stay as they are. */
   readonly lost: readonly FileName[];
@@ -216,9 +216,12 @@ class RevertWork {
 
   async finish(next: FileName | undefined): Promise<FolderReverted> {
     await this.#flush();
-    const { reverted, removed, unchanged, lost, busy } = this.#names;
-    const counts = { reverted: reverted.length, removed: removed.length, unchanged: unchanged.length };
-    return { ...counts, lost, busy, completeSince: await this.#completeSince(), next };
+    return {
+      ...this.#names,
+      unchanged: this.#names.unchanged.length,
+      completeSince: await this.#completeSince(),
+      next,
+    };
   }
 
   /** By the shortest history that the folder or any below it keeps. */

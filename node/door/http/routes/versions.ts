@@ -178,9 +178,20 @@ function folderRoute({ depot, config, clock }: ApiOptions): Route {
   };
 }
 
-function revertedJson({ removed: deleted, lost, busy, completeSince, next, ...counts }: Reverted): FolderReverted {
-  const left = { lost: lost.length, busy: busy.length, lostNames: [...lost], busyNames: [...busy] };
-  return { ...counts, deleted, ...left, completeSince: isoTime(completeSince), next: next ?? null };
+function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince, next }: Reverted): FolderReverted {
+  return {
+    reverted: reverted.length,
+    deleted: removed.length,
+    unchanged,
+    lost: lost.length,
+    busy: busy.length,
+    revertedNames: [...reverted],
+    deletedNames: [...removed],
+    lostNames: [...lost],
+    busyNames: [...busy],
+    completeSince: isoTime(completeSince),
+    next: next ?? null,
+  };
 }
 
 function purgeRoute({ depot, config }: ApiOptions): Route {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { RulesChange } from "../../../catalog/rules.ts";
-import type { VersionsPage, VersionsCursor } from "../../../depot/history/s3-list.ts";
+import type { VersionsCursor, VersionsPage } from "../../../depot/history/s3-list.ts";
 import { sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";

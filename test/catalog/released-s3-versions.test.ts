@@ -1,18 +1,20 @@
+/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../node/base/ids.ts";
-import { keptFor } from "../../node/catalog/former-versions.ts";
+import { rulesOf } from "../../node/catalog/folders/lookup.ts";
+import { keptFor } from "../../node/catalog/history/entries.ts";
 import { fileRange } from "../../node/catalog/keys.ts";
 import { type FileName, formerNames, parseFileName } from "../../node/catalog/names.ts";
-import { forEverMs, type RulesChange, rulesOf, type S3Versions } from "../../node/catalog/rules.ts";
+import { forEverMs, type RulesChange, type S3Versions } from "../../node/catalog/rules.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord, Outcome } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
-import { ann, deposit, edit, id, n1, n2, refusal, remove, TestCatalog } from "./fixture.ts";
+import { ann, atLevel3, deposit, edit, id, n1, n2, refusal, remove, type TestCatalog } from "./fixture.ts";
 
 const name = parseFileName("photos/a");
 
-function bucketWith(s3Versions: S3Versions | null, catalog = new TestCatalog()): TestCatalog {
+function bucketWith(s3Versions: S3Versions | null, catalog = atLevel3()): TestCatalog {
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: 1e12, s3Versions });
   return catalog;
 }
@@ -138,7 +140,7 @@ test("S3's versions: where the file is removed already, only a deletion by S3 wi
 });
 
 test("S3's versions: they stay for ever, and what S3 does not show as long as the folders around say", () => {
-  const catalog = new TestCatalog();
+  const catalog = atLevel3();
   const rules = (folder: string, change: RulesChange) =>
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
   const keeps = () => formers(catalog).map((file) => keptFor(rulesOf(catalog, { clientId: ann, name }), file));

@@ -1,37 +1,33 @@
+/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BlobId } from "../../node/base/ids.ts";
 import { originOf } from "../../node/catalog/file-changes.ts";
 import { endingRange, fileRange } from "../../node/catalog/keys.ts";
-import { currentLevel } from "../../node/catalog/level.ts";
 import { formerName, formerNames, formerNamesOf, nameBefore, parseFileName } from "../../node/catalog/names.ts";
-import { contentAt } from "../../node/catalog/past.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
 import {
   ann,
+  atLevel3,
   count,
   deposit,
   edit,
-  founding,
   holdersText,
-  id,
   made,
   n1,
   n2,
   n3,
-  nodes,
   refusal,
   remove,
   report,
   sha,
-  TestCatalog,
+  type TestCatalog,
 } from "./fixture.ts";
 
 /** A client whose folder `kept/` keeps former versions. */
-function keeping(level = currentLevel): TestCatalog {
-  const catalog = new TestCatalog({ ...founding(nodes(3)), level });
+function keeping(): TestCatalog {
+  const catalog = atLevel3();
   catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", keepFormerMs: 7 });
   return catalog;
 }
@@ -110,13 +106,7 @@ test("Former versions: one comes back as the file, in the place of what stands t
   assert.deepEqual([now.blob, now.ended, now.version > record.version], [record.blob, undefined, true]);
   assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two replaced"]);
   assert.equal(now.updatedAt, 5000, "readers who had the other bytes ask again");
-  const [other] = formerFiles(catalog, formerNames(name));
-  assert.ok(other);
-  const blobAt = (at: number) => {
-    const then = contentAt([now, other], at);
-    return typeof then === "object" ? then.blob.blobId : then;
-  };
-  assert.deepEqual([1000, 1001, 1002, 5000].map(blobAt), ["none", id(1), id(2), id(1)]);
+  assert.deepEqual(now.earlier, [{ from: 1001, to: 1002, how: "replaced" }]);
   checkCatalog(catalog);
 });
 
@@ -146,26 +136,6 @@ test("Former versions: they are repaired like files, and end when their names ar
   assert.deepEqual([formerFiles(catalog, formerNames("")), catalog.range(endingRange(ann))], [[], []]);
   assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.former], ["doomed", undefined]);
   checkCatalog(catalog);
-});
-
-test("Former versions: what a name had at a time is told, or that it is not known any more", () => {
-  const catalog = keeping();
-  const name = "kept/a";
-  catalog.deposited(deposit("one", 1, [n1], { name, at: 10 }));
-  catalog.deposited(deposit("two", 2, [n1], { name, at: 20 }));
-  catalog.apply(remove({ name, at: 30 }));
-  catalog.deposited(deposit("three", 3, [n1], { name, at: 40 }));
-  const now = catalog.file(name);
-  assert.ok(now);
-  const former = formerFiles(catalog, formerNames(name));
-  const told = (records: readonly FileRecord[]) =>
-    [5, 15, 25, 35, 45].map((at) => {
-      const then = contentAt(records, at);
-      return typeof then === "object" ? then.blob.blobId : then;
-    });
-  assert.deepEqual(told([now, ...former]), ["none", id(1), id(2), "none", id(3)]);
-  const withoutFirst = former.filter(({ blob }) => blob.blobId !== id(1));
-  assert.deepEqual(told([now, ...withoutFirst]), ["none", undefined, id(2), "none", id(3)]);
 });
 
 test("Former versions: a file without any replica takes the place of no other", () => {
@@ -199,27 +169,8 @@ test("Former versions: one comes back only as far as the client's quota has room
   checkCatalog(catalog);
 });
 
-test("Former versions: one that comes back is public only if it was, whatever file it replaces", () => {
-  for (const [wasPublic, replacedIsPublic] of [
-    [false, true],
-    [true, false],
-  ])
-    for (const isDeletedById of [false, true]) {
-      const catalog = keeping();
-      const name = parseFileName("kept/a");
-      catalog.deposited(deposit("one", 1, [n1], { name, attributes: { isPublic: wasPublic } }));
-      catalog.deposited(deposit("two", 2, [n1], { name, attributes: { isPublic: replacedIsPublic } }));
-      const [former] = formerFiles(catalog, formerNames(name));
-      assert.ok(former !== undefined);
-      const back = edit({ newName: name, replaces: isDeletedById ? id<BlobId>(2) : undefined });
-      catalog.apply({ ...(back as Extract<Command, { type: "edit" }>), name: former.name });
-      const file = catalog.file(name);
-      assert.deepEqual([file?.blob.sha256, file?.attributes?.isPublic ?? false], [sha("one"), wasPublic]);
-    }
-});
-
-test("Former versions: at level 3, one that comes back is public only if the file that it replaces is", () => {
-  const catalog = keeping(3);
+test("Former versions: one that comes back is public only if the file that it replaces is", () => {
+  const catalog = keeping();
   const name = "kept/a";
   const isPublicAgain = () => {
     const [former] = formerFiles(catalog, formerNames(name)).filter(({ attributes }) => attributes?.isPublic === true);
