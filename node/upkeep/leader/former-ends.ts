@@ -1,26 +1,30 @@
 /**
- * Ends former versions: those whose time is over by the present rule of their folder, and before it the oldest ones where room is
- * short, on a disk or in the quota of their client.
+ * Removes noncurrent entries of histories: those that have expired by the present rules of their folder, and before that the oldest
+ * of the undo history where space is short (`eviction.ts`).
  *
- *   the clients that have any ──► the oldest of each, as far as there may be one to end ──► remove
+ *   the clients that have any ──► the oldest of each, as far as one may be due ──► remove, remove-entry
  *
- * So a round reads what it ends, and a row for each client besides. It is an ordinary removal of a hidden name, and nothing has to be
- * remembered.
+ * Nothing has to be remembered. It rests during the migration to level 4, until which the counters and the markers are incomplete.
  */
-import type { ClientId, NodeId } from "../../base/ids.ts";
-import { keptFor } from "../../catalog/history/entries.ts";
-import { endingRange, endingsAfter, keyAfter, parseEndingKey, rulesKey } from "../../catalog/keys.ts";
+import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
+import { isEvictable } from "../../catalog/destruction.ts";
+import { rulesOf } from "../../catalog/folders/lookup.ts";
+import { eventRefOfEnding, type HistoryEvent, isS3Version, keptFor, readEvent } from "../../catalog/history/entries.ts";
+import { endingRange, endingsAfter, migrationKey, parseEndingKey } from "../../catalog/keys.ts";
+import { hasStoredModel } from "../../catalog/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/locks.ts";
 import { nameBefore } from "../../catalog/names.ts";
-import { sameValue } from "../../catalog/overlay.ts";
-import { type FolderRules, readRules, rulesFor } from "../../catalog/rules.ts";
-import { type Row, readClient, readFileOf } from "../../catalog/tables.ts";
-import type { ClientRecord, FileCommand, FileRecord, Holder, WallMs } from "../../catalog/types.ts";
+import { type FolderRules, rulesFor } from "../../catalog/rules.ts";
+import { type Row, readClient, readFileOf, readLevel } from "../../catalog/tables.ts";
+import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import type { AgeClock } from "../../consensus/agreed-time.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { lackingRoom } from "../disk/room.ts";
 import { proposeTogether } from "../together.ts";
+import { RulesCache } from "./client-rules.ts";
 import type { FillsOptions } from "./disk-fills.ts";
+import { DiskShortage, excessOf, undoBytesOf } from "./eviction.ts";
+import { isLone, isOldest } from "./lone-markers.ts";
+import { rangePages } from "./range-pages.ts";
 import { SteppedRounds } from "./stepped-rounds.ts";
 
 export interface FormerEndsOptions extends FillsOptions {
@@ -30,35 +34,26 @@ export interface FormerEndsOptions extends FillsOptions {
 
 const rowsAtOnce = 64;
 const restMs = 10_000;
-/** Where disks are short, a round gives up what ended in this part of the time that versions go back: the oldest of all clients. */
-const shareAtOnce = 1 / 16;
-/** Which of a client's versions are over next is looked at again after so long at the latest. */
+/** A client's entries are scanned again after so long at the latest. */
 const longestMs = 3_600_000;
+/** Entries that stay for ever are passed by every scan, so a long scan is followed by a long rest. */
+const restMsPerRow = 10;
 
-/** What a round is to end besides what is over. */
-interface Shortage {
-  /** The bytes that each full disk lacks. */
-  readonly bytes: Map<NodeId, number>;
-  /** Only what ended before. */
-  readonly beforeMs: WallMs;
-}
-
-/** What was left of a client's versions. */
+/** What the last scan of a client has left. */
 interface Look {
-  readonly rules: Uint8Array | undefined;
-  /** Until when nothing is over by these rules. */
+  readonly rules: Sha256;
+  /** Until when nothing expires by these rules. */
   readonly untilMs: WallMs;
-  /** As `#oldestMs`. */
+  /** When the oldest version ended that could be evicted. */
   readonly oldestMs: WallMs;
-  /** What the client has above its quota all the same: it is locked. */
+  /** What the client has above its quota and cannot be evicted. */
   readonly excessBytes: number;
 }
 
 export class FormerEnds {
   readonly #options: FormerEndsOptions;
   readonly #rounds: SteppedRounds;
-  /** When the oldest one ended that the last round has left, but for locked ones. */
-  #oldestMs: WallMs = Number.POSITIVE_INFINITY;
+  readonly #rules = new RulesCache();
   readonly #looked = new Map<ClientId, Look>();
 
   constructor(options: FormerEndsOptions) {
@@ -69,138 +64,180 @@ export class FormerEnds {
   /** Begins anew, with the next leader. */
   reset(): void {
     this.#rounds.reset();
-    this.#oldestMs = Number.POSITIVE_INFINITY;
+    this.#rules.clear();
     this.#looked.clear();
   }
 
   /** A part of a round. True: there is more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
-  step(): Promise<boolean> {
-    return this.#rounds.step();
+  async step(): Promise<boolean> {
+    if (this.#options.group.catalog.get(migrationKey) === undefined) return await this.#rounds.step();
+    this.reset();
+    return false;
   }
 
   async *#round(): AsyncGenerator<void, void> {
-    const { catalog } = this.#options.group;
-    const shortage = this.#shortage();
-    this.#oldestMs = Number.POSITIVE_INFINITY;
+    const { group, clock } = this.#options;
+    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#looked.get(id)?.oldestMs);
     for (let clientId: ClientId | undefined; ; ) {
-      const [first] = await catalog.range({ ...endingsAfter(clientId), limit: 1 });
+      const [first] = await group.catalog.range({ ...endingsAfter(clientId), limit: 1 });
       if (first === undefined) return;
-      const { endedAt, ...oldest } = parseEndingKey(first.key);
-      ({ clientId } = oldest);
-      if (this.#mayEnd(clientId, endedAt, shortage)) yield* this.#endOf(clientId, shortage);
-      this.#oldestMs = Math.min(this.#oldestMs, this.#looked.get(clientId)?.oldestMs ?? endedAt);
+      ({ clientId } = parseEndingKey(first.key));
+      yield* this.#scanIfDue(clientId, shortage);
       yield;
     }
   }
 
-  /** What full disks lack; nothing while they are still deleting. */
-  #shortage(): Shortage {
-    const { group, heard, limits, clock } = this.#options;
-    const { nodes } = group.totals();
-    const bytes = new Map<NodeId, number>();
-    for (const { id } of group.members()) {
-      const status = heard(id)?.status;
-      if (status === undefined || (nodes.get(id)?.doomed ?? 0) > 0) continue;
-      const lackingBytes = lackingRoom({ freeBytes: status.freeBytes, usedBytes: status.bytes }, limits);
-      if (lackingBytes > 0) bytes.set(id, lackingBytes);
-    }
-    const nowMs = clock.wallMs();
-    const beforeMs = bytes.size === 0 ? 0 : this.#oldestMs + (nowMs - this.#oldestMs) * shareAtOnce;
-    return { bytes, beforeMs: Number.isFinite(beforeMs) ? beforeMs : 0 };
-  }
-
-  #mayEnd(clientId: ClientId, endedAt: WallMs, { beforeMs }: Shortage): boolean {
+  async *#scanIfDue(clientId: ClientId, shortage: DiskShortage): AsyncGenerator<void, void> {
     const { group, clock } = this.#options;
+    const client = readClient(group.catalog, clientId);
+    if (client === undefined) return;
+    const rules = await this.#rules.of(group.catalog, client);
+    const excessBytes = await excessOf(group, clientId);
+    const nowMs = clock.wallMs();
     const looked = this.#looked.get(clientId);
-    const isQuiet =
-      looked !== undefined &&
-      clock.wallMs() < looked.untilMs &&
-      sameValue(looked.rules, group.catalog.get(rulesKey(clientId)));
-    if (!isQuiet || Math.max(endedAt, looked.oldestMs) <= beforeMs) return true;
-    return excessOf(readClient(group.catalog, clientId)) > looked.excessBytes;
-  }
-
-  /**
-   * Goes through a client's versions from the oldest on, up to the first behind which none is to end. Where its rules are changed
-   * meanwhile, the next round goes by the new ones.
-   */
-  async *#endOf(clientId: ClientId, shortage: Shortage): AsyncGenerator<void, void> {
-    const { group, clock } = this.#options;
-    const { catalog } = group;
-    const nowMs = clock.wallMs();
-    const client = readClient(catalog, clientId);
-    const rules = catalog.get(rulesKey(clientId));
-    const view: Versions = { rules: readRules(catalog, client), excessBytes: excessOf(client), shortage, nowMs };
-    const leastMs = Math.min(...keepsOf(view.rules));
-    let untilMs = nowMs + longestMs;
-    let oldestMs = nowMs;
-    const range = endingRange(clientId);
-    for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
-      const rows: readonly Row[] = await catalog.range({ ...range, from, limit: rowsAtOnce });
-      if (!sameValue(catalog.get(rulesKey(clientId)), rules)) return;
-      const last = rows.length < rowsAtOnce ? undefined : rows.at(-1);
-      from = last && keyAfter(last.key);
-      const going: FileRecord[] = [];
-      for (const { key } of rows) {
-        const { endedAt, blobId } = parseEndingKey(key);
-        const record = readFileOf(catalog, blobId);
-        const overMs = record === undefined ? nowMs : endOf(view, record, endedAt);
-        if (record !== undefined && overMs <= nowMs) going.push(record);
-        if (overMs <= nowMs) continue;
-        untilMs = Math.min(untilMs, overMs);
-        if (record !== undefined && !isLocked(record, nowMs)) oldestMs = Math.min(oldestMs, endedAt);
-        if (leastMs === 0 || endedAt + leastMs <= nowMs || endedAt <= shortage.beforeMs || view.excessBytes > 0)
-          continue;
-        from = undefined;
-        break;
-      }
-      await proposeTogether(
-        group,
-        going.map((record) => removal(record, nowMs)),
-      );
+    const isQuiet = looked?.rules === rules.mark && nowMs < looked.untilMs && excessBytes <= looked.excessBytes;
+    if (isQuiet && !shortage.reaches(clientId, looked.oldestMs)) return;
+    const [leastMs, hasUndo] = [leastKeptMs(rules.all), undoBytesOf(client) > 0];
+    const scan = new Scan({ group, clientId, shortage, nowMs, leastMs, hasUndo }, excessBytes);
+    for await (const rows of rangePages(group, endingRange(clientId), rowsAtOnce)) {
+      const hasMore = await scan.page(rows);
       yield;
+      if (!hasMore) break;
     }
-    this.#looked.set(clientId, { rules, untilMs, oldestMs, excessBytes: Math.max(0, view.excessBytes) });
+    this.#looked.set(clientId, { rules: rules.mark, ...scan.left });
   }
 }
 
-/** The versions of one client while they are gone through. */
-interface Versions {
-  readonly rules: readonly FolderRules[];
-  /** What the client has above its quota. */
-  excessBytes: number;
-  readonly shortage: Shortage;
+interface ScanOptions {
+  readonly group: FormerEndsOptions["group"];
+  readonly clientId: ClientId;
+  readonly shortage: DiskShortage;
   readonly nowMs: WallMs;
+  /** Nothing that is younger expires. */
+  readonly leastMs: number;
+  readonly hasUndo: boolean;
 }
 
-/** When a version is over; now, where it makes room. */
-function endOf(view: Versions, record: FileRecord, endedAt: WallMs): WallMs {
-  const { shortage, nowMs, rules } = view;
-  const { name, blob, holders } = record;
-  if (isLocked(record, nowMs)) return lockedUntil(record);
-  const keptMs = keptFor(rulesFor(rules, nameBefore(name) ?? name), record);
-  const isLacking = ({ node }: Holder) => (shortage.bytes.get(node) ?? 0) > 0;
-  const makesRoom = view.excessBytes > 0 || (endedAt <= shortage.beforeMs && holders.some(isLacking));
-  // What no rule keeps goes now, also where the clock was ahead by which it ended.
-  const overMs = makesRoom || keptMs === 0 ? nowMs : endedAt + keptMs;
-  if (overMs > nowMs) return overMs;
-  view.excessBytes -= blob.sizeBytes;
-  for (const { node } of holders) shortage.bytes.set(node, (shortage.bytes.get(node) ?? 0) - blob.sizeBytes);
-  return overMs;
+/** Goes through the noncurrent entries of one client, from the oldest up to the first after which none is due. */
+class Scan {
+  readonly #options: ScanOptions;
+  #excessBytes: number;
+  #untilMs: WallMs;
+  #oldestMs: WallMs | undefined;
+  #keptRows = 0;
+  /** A marker has expired, but an older entry of its name is left. */
+  #isMarkerWaiting = false;
+
+  constructor(options: ScanOptions, excessBytes: number) {
+    this.#options = options;
+    this.#excessBytes = excessBytes;
+    this.#untilMs = options.nowMs + longestMs;
+  }
+
+  get left(): Omit<Look, "rules"> {
+    const restsUntilMs = this.#options.nowMs + Math.min(this.#keptRows * restMsPerRow, longestMs);
+    const untilMs = Math.max(this.#untilMs, restsUntilMs);
+    return { untilMs, oldestMs: this.#oldestMs ?? this.#options.nowMs, excessBytes: Math.max(0, this.#excessBytes) };
+  }
+
+  /** False: no later entry is due. */
+  async page(rows: readonly Row[]): Promise<boolean> {
+    const { group, clientId } = this.#options;
+    const removals: FileCommand[] = [];
+    const events: HistoryEvent[] = [];
+    let hasMore = true;
+    for (const row of rows) {
+      const { endedAt, blobId } = parseEndingKey(row.key);
+      hasMore = this.#mayBeDue(endedAt);
+      if (!hasMore) break;
+      const ref = eventRefOfEnding(row);
+      const event = ref && readEvent(group.catalog, clientId, ref.name, ref);
+      const record = ref === undefined ? readFileOf(group.catalog, blobId) : undefined;
+      const removal = record?.ended && this.#versionRemoval(record, endedAt);
+      if (removal !== undefined) removals.push(removal);
+      if (event !== undefined) events.push(event);
+    }
+    this.#keptRows += rows.length;
+    // The versions first: a marker stays if the removal of the version below it is refused.
+    await this.#propose(removals);
+    await this.#propose(await this.#eventRemovals(events));
+    return hasMore;
+  }
+
+  #mayBeDue(endedAt: WallMs): boolean {
+    const { clientId, shortage, nowMs, leastMs, hasUndo } = this.#options;
+    // The row of an event is a millisecond later than the event.
+    const firstMs = endedAt - 1 + leastMs;
+    if (leastMs === 0 || firstMs <= nowMs) return true;
+    const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.reaches(clientId, endedAt);
+    if (hasUndo && mayEvict) return true;
+    this.#untilMs = Math.min(this.#untilMs, firstMs);
+    return false;
+  }
+
+  #versionRemoval(record: FileRecord, endedAt: WallMs): FileCommand | undefined {
+    const { group, shortage, nowMs } = this.#options;
+    const { clientId, name, blob } = record;
+    if (isLocked(record, nowMs)) {
+      this.#untilMs = Math.min(this.#untilMs, lockedUntil(record));
+      return undefined;
+    }
+    const rules = rulesOf(group.catalog, { clientId, name: nameBefore(name) ?? name });
+    const isExpired = this.#isExpired(endedAt, keptFor(rules, record));
+    const isEvicted = !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.needs(record, endedAt));
+    if (!isExpired && !isEvicted) {
+      if (isEvictable(record) && !shortage.isElsewhere(record)) this.#oldestMs ??= endedAt;
+      return undefined;
+    }
+    this.#excessBytes -= blob.sizeBytes;
+    shortage.noteFreed(record);
+    const isEviction = isEvicted && hasStoredModel(readLevel(group.catalog)) ? true : undefined;
+    const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+    return { type: "remove", clientId, name, preconditions, at: nowMs, isEviction };
+  }
+
+  async #eventRemovals(events: readonly HistoryEvent[]): Promise<readonly FileCommand[]> {
+    const { clientId, nowMs } = this.#options;
+    const going = new Set<BlobId>();
+    const removals: FileCommand[] = [];
+    for (const event of events.toSorted((one, other) => one.position - other.position)) {
+      if (!(await this.#isDue(event, going))) continue;
+      const { name, type, position, id } = event;
+      going.add(id);
+      removals.push({ type: "remove-entry", clientId, name, entry: { type, position }, at: nowMs });
+    }
+    return removals;
+  }
+
+  async #isDue(event: HistoryEvent, going: ReadonlySet<BlobId>): Promise<boolean> {
+    const { group } = this.#options;
+    const rules = rulesOf(group.catalog, event);
+    const isExpired = this.#isExpired(event.at, keptFor(rules, event));
+    if (event.type !== "marker" || !isS3Version(event)) return isExpired;
+    if (!isExpired && rules.expiresLoneMarkers !== true) return false;
+    const isDue = await (isExpired ? isOldest : isLone)(group, event, going);
+    this.#isMarkerWaiting ||= !isDue;
+    return isDue;
+  }
+
+  /** What no rule keeps has expired, also where the clock was ahead by which it ended. */
+  #isExpired(endedAt: WallMs, keptMs: number): boolean {
+    if (keptMs === 0 || endedAt + keptMs <= this.#options.nowMs) return true;
+    this.#untilMs = Math.min(this.#untilMs, endedAt + keptMs);
+    return false;
+  }
+
+  async #propose(removals: readonly FileCommand[]): Promise<void> {
+    await proposeTogether(this.#options.group, removals);
+    this.#keptRows -= removals.length;
+    // One of them may be the entry that the marker waits for.
+    if (removals.length > 0 && this.#isMarkerWaiting) this.#untilMs = this.#options.nowMs;
+  }
 }
 
-/** For how long versions are kept, somewhere. */
-function keepsOf(rules: readonly FolderRules[]): readonly number[] {
-  const keeps = rules.flatMap(({ keepFormerMs }) => keepFormerMs ?? []);
-  return rulesFor(rules, "").keepFormerMs === undefined ? [...keeps, 0] : keeps;
-}
-
-/** The bytes that a client has above its quota. */
-function excessOf(client: ClientRecord | undefined): number {
-  const { quotaBytes = Number.POSITIVE_INFINITY, bytes = 0, former } = client ?? {};
-  return bytes + (former?.bytes ?? 0) - quotaBytes;
-}
-
-function removal({ clientId, name }: FileRecord, at: WallMs): FileCommand {
-  return { type: "remove", clientId, name, preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at };
+/** The shortest time for which any folder keeps entries. */
+function leastKeptMs(all: readonly FolderRules[]): number {
+  if (all.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
+  const atRoot = rulesFor(all, "").keepUndoMs ?? 0;
+  return all.reduce((least, { keepFormerMs = least }) => Math.min(least, keepFormerMs), atRoot);
 }

@@ -2,12 +2,11 @@ import { type KeyRange, keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { Replication } from "../../consensus/types.ts";
 
-const rowsAtOnce = 256;
-
 /** All rows of a range, a page at a time. */
 export async function* rangePages(
   { catalog }: Pick<Replication, "catalog">,
   range: KeyRange,
+  rowsAtOnce = 256,
 ): AsyncGenerator<readonly Row[], void> {
   for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
     const rows: readonly Row[] = await catalog.range({ ...range, from, limit: rowsAtOnce });

@@ -8,22 +8,24 @@
  * Nothing has to be remembered: the next leader finds the same in the catalog. A round that found nothing is followed by a long rest,
  * unless the rules were changed.
  */
-import type { ClientId } from "../../base/ids.ts";
+import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { agesFrom } from "../../catalog/file-changes.ts";
+import { rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { presentNodes } from "../../catalog/holders.ts";
-import { clientRange, fileRange, rulesKey } from "../../catalog/keys.ts";
+import { clientRange, fileRange } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
+import { isLocked } from "../../catalog/locks.ts";
 import { placementMembers, storingMembers } from "../../catalog/members.ts";
-import { sameValue } from "../../catalog/overlay.ts";
 import { fileTag, recordTag } from "../../catalog/preconditions.ts";
 import { type RuleWork, ruleWork } from "../../catalog/rule-work.ts";
-import { decodeRules, type FolderRules, rulesFor } from "../../catalog/rules.ts";
-import { clientOfRow } from "../../catalog/tables.ts";
+import type { FolderRules } from "../../catalog/rules.ts";
+import { clientOfRow, readClient } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import type { AgeClock } from "../../consensus/agreed-time.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { rankTakers } from "../replica-ranking.ts";
 import { proposeInSteps } from "../together.ts";
+import { RulesCache } from "./client-rules.ts";
 import type { FillsOptions } from "./disk-fills.ts";
 import { rangePages } from "./range-pages.ts";
 import { SteppedRounds } from "./stepped-rounds.ts";
@@ -41,8 +43,9 @@ const rulesEveryMs = 10_000;
 export class RuleWalk {
   readonly #options: RuleWalkOptions;
   readonly #rounds: SteppedRounds;
+  readonly #rules = new RulesCache();
   /** When all files of a client were looked at, and by which rules. */
-  readonly #looked = new Map<ClientId, { readonly rules: Uint8Array; readonly atMs: number }>();
+  readonly #looked = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
 
   constructor(options: RuleWalkOptions) {
     this.#options = options;
@@ -52,6 +55,7 @@ export class RuleWalk {
   /** Begins anew, with the next leader. */
   reset(): void {
     this.#rounds.reset();
+    this.#rules.clear();
     this.#looked.clear();
   }
 
@@ -64,32 +68,31 @@ export class RuleWalk {
     const { clock } = this.#options;
     const { catalog } = this.#options.group;
     for await (const rows of rangePages(this.#options.group, clientRange(undefined))) {
-      for (const { clientId, hasRules } of rows.map(clientOfRow)) {
-        const value = hasRules === true ? catalog.get(rulesKey(clientId)) : undefined;
-        if (value === undefined) continue;
+      for (const client of rows.map(clientOfRow)) {
+        if (client.hasRules !== true && client.folders === undefined) continue;
+        const { clientId } = client;
+        const { all, mark } = await this.#rules.of(catalog, client);
         const looked = this.#looked.get(clientId);
         const nowMs = clock.monotonicMs();
-        const isSame = looked !== undefined && sameValue(looked.rules, value);
-        if (isSame && nowMs - looked.atMs < filesEveryMs) continue;
-        for (const folder of foldersOf(decodeRules(value))) yield* this.#inFolder(clientId, folder, value);
-        yield* endUploads(this.#options.group, { clientId, nowMs: clock.wallMs() });
-        this.#looked.set(clientId, { rules: value, atMs: nowMs });
+        if (looked?.rules === mark && nowMs - looked.atMs < filesEveryMs) continue;
+        for (const folder of foldersOf(all)) yield* this.#inFolder(clientId, folder);
+        if (all.some(({ endUploadsMs = 0 }) => endUploadsMs > 0))
+          yield* endUploads(this.#options.group, { clientId, nowMs: clock.wallMs() });
+        this.#looked.set(clientId, { rules: mark, atMs: nowMs });
       }
       yield;
     }
   }
 
-  /** Ends where the client's rules, as `value` has them, are changed: the next round goes by the new ones. */
-  async *#inFolder(clientId: ClientId, folder: string, value: Uint8Array): AsyncGenerator<void, void> {
+  async *#inFolder(clientId: ClientId, folder: string): AsyncGenerator<void, void> {
     const { clock, group } = this.#options;
-    const rules = decodeRules(value);
     for await (const rows of rangePages(group, fileRange(clientId, folder, undefined))) {
-      if (!sameValue(group.catalog.get(rulesKey(clientId)), value)) return;
+      const client = readClient(group.catalog, clientId);
       const nowMs = clock.wallMs();
       const mostReplicas = storingMembers(group.members()).length;
       const commands = rows.flatMap((row) => {
         const file = listedFile(clientId, row);
-        const work = ruleWork(rulesFor(rules, file.name), file, { nowMs, mostReplicas });
+        const work = ruleWork(rulesOfClient(group.catalog, client, file.name), file, { nowMs, mostReplicas });
         return (work && this.#commandFor(file, work, nowMs)) ?? [];
       });
       yield* proposeInSteps(group, commands);
@@ -97,7 +100,7 @@ export class RuleWalk {
     }
   }
 
-  /** Undefined: it has to wait for room. */
+  /** Undefined: it has to wait for free space, or for the end of a lock. */
   #commandFor(file: FileRecord, work: RuleWork, at: WallMs): FileCommand | undefined {
     const { group } = this.#options;
     const { clientId, name, version, blob } = file;
@@ -107,6 +110,7 @@ export class RuleWalk {
       const preconditions = only(fileTag(blob.sha256));
       return { type: "remove", clientId, name, preconditions, at, agesFrom: agesFrom(file) };
     }
+    if (work.replicas < file.replicas && isLocked(file, at)) return undefined;
     const known = { ...this.#options, totals: group.totals() };
     const { fit } = rankTakers(file, placementMembers(group.members()), known);
     const { replicas } = work;
@@ -120,8 +124,12 @@ export class RuleWalk {
 
 /** Those with rules for the files that are in them, without those that lie in another one. */
 function foldersOf(rules: readonly FolderRules[]): readonly string[] {
-  const folders = rules
-    .filter(({ replicas, later, removeAfterMs }) => (replicas ?? later ?? removeAfterMs) !== undefined)
-    .map(({ folder }) => folder);
-  return folders.filter((folder) => !folders.some((other) => other !== folder && folder.startsWith(other)));
+  const folders: string[] = [];
+  // They are sorted, so the folders in one follow it directly.
+  for (const { folder, replicas, later, removeAfterMs } of rules) {
+    const last = folders.at(-1);
+    const isCovered = last !== undefined && folder.startsWith(last);
+    if (!isCovered && (replicas ?? later ?? removeAfterMs) !== undefined) folders.push(folder);
+  }
+  return folders;
 }

@@ -1,8 +1,8 @@
 import type { ClientId } from "../../base/ids.ts";
 import { agesFrom } from "../../catalog/file-changes.ts";
+import { rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { fileRange } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
-import { readRules, rulesFor } from "../../catalog/rules.ts";
 import { readClient, readFile } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import { intendedName, partsFolder, uploadOfPart, uploadsFolder } from "../../catalog/unfinished-uploads.ts";
@@ -18,11 +18,12 @@ export async function* endUploads(
   group: Pick<Replication, "catalog" | "propose">,
   { clientId, nowMs }: { readonly clientId: ClientId; readonly nowMs: WallMs },
 ): AsyncGenerator<void, void> {
-  // They may be changed at any time.
-  const rules = () => readRules(group.catalog, readClient(group.catalog, clientId));
-  if (rules().every(({ endUploadsMs = 0 }) => endUploadsMs === 0)) return;
   const isOver = (upload: FileRecord) => {
-    const { endUploadsMs = 0 } = rulesFor(rules(), intendedName(upload));
+    const { endUploadsMs = 0 } = rulesOfClient(
+      group.catalog,
+      readClient(group.catalog, clientId),
+      intendedName(upload),
+    );
     return endUploadsMs > 0 && nowMs - agesFrom(upload) >= endUploadsMs;
   };
   const isLeft = (part: FileRecord) => readFile(group.catalog, clientId, uploadOfPart(part)) === undefined;
