@@ -26,6 +26,7 @@ import { expiryTime, isLocked } from "./locks.ts";
 import { refuseByFile } from "./preconditions.ts";
 import { recountHolders, refuseByCount } from "./replica-count.ts";
 import type { FileContext, FileRecord, Outcome } from "./types.ts";
+import { hasPublicAcl } from "./visibility.ts";
 
 /**
  * What would be refused whatever the name has comes before the preconditions (RFC 9110 §13.2.1). The bytes that the name has
@@ -42,7 +43,8 @@ export function decideDeposit(draft: Draft, context: FileContext, deposit: Depos
     refuseByCount(deposit.replicas, group.members) ??
     refuseByFile(deposit.preconditions, current, group.level);
   if (refusal !== undefined) return refusal;
-  if (current !== undefined && hasBytes(current, deposit) && !makesVersion(arrival, deposit, current)) {
+  const isSame = current !== undefined && hasBytes(current, deposit) && !makesVersion(arrival, deposit, current);
+  if (isSame) {
     if (isReadable(current.holders, group.members) && !renews(deposit, current, group))
       return keepBytes(draft, arrival, deposit, current);
     if (!bringsBytes(deposit)) return { type: "bytes-needed" };
@@ -55,7 +57,7 @@ export function decideDeposit(draft: Draft, context: FileContext, deposit: Depos
     (deposit.isRevert && refuseLoss(arrival)) ??
     refuseArrival(arrival, incoming, draft.counts.clients.get(deposit.clientId));
   if (refused !== undefined) return refused;
-  return bringsBytes(deposit) ? storeVersion(draft, arrival, deposit) : { type: "bytes-needed" };
+  return bringsBytes(deposit) ? storeVersion(draft, arrival, deposit, isSame) : { type: "bytes-needed" };
 }
 
 /** Whether the current version stays as it is beside whatever replaces it. */
@@ -105,12 +107,15 @@ function replaceCopies(draft: Draft, arrival: Arrival, deposit: DepositWithBytes
   return { type: "deposited", how: wasLost ? "replaced" : changeOf(current, record), record };
 }
 
-function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes): Outcome {
-  const { current } = arrival;
+function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes, isSame: boolean): Outcome {
+  const { current, clientId, name } = arrival;
   const { members } = draft.group;
   const keepsAttributes = current !== undefined && hasBytes(current, deposit) && deposit.isNewVersion !== true;
-  // A lock and an ACL belong to one version.
-  const ofVersion = { retention: undefined, isHeld: undefined, isPublic: undefined };
+  // A lock and an ACL belong to one version, and pass only to one that differs in nothing but its copies.
+  const ofVersion =
+    isSame && current !== undefined
+      ? { isPublic: hasPublicAcl(draft, clientId, name, current) }
+      : { retention: undefined, isHeld: undefined, isPublic: undefined };
   const before: StandingTerms = {
     ...countOnArrival(arrival, current, deposit.defaultReplicas, members),
     contentType: current?.contentType ?? defaultContentType,

@@ -175,7 +175,7 @@ test("Edit: under a new name a file keeps its bytes and replicas, and is new to 
   const outcome = catalog.apply(edit({ newName: "other" as FileName, at: 8000 }));
   const { version } = catalog.file("other") ?? {};
   assert.deepEqual(outcome, { type: "edited", record: catalog.file("other") });
-  assert.deepEqual(catalog.file("other"), { ...record, name: "other", version, updatedAt: 9000 });
+  assert.deepEqual(catalog.file("other"), { ...record, name: "other", version, updatedAt: 9000, namedAt: 9000 });
   assert.notEqual(version, record.version);
   assert.equal(catalog.file(), undefined);
   checkCatalog(catalog);

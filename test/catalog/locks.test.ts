@@ -7,7 +7,7 @@ import { formerNames, parseFileName } from "../../node/catalog/names.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
-import { ann, deposit, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "./fixture.ts";
+import { ann, atLevel3, deposit, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "./fixture.ts";
 
 const name = parseFileName("photos/a");
 const other = parseFileName("photos/b");
@@ -27,9 +27,9 @@ function onFormer(catalog: TestCatalog, command: Command): Command {
   return { ...command, name: former(catalog).name } as Command;
 }
 
-test("Locks: a file that moves there does not end a locked one in its place", () => {
+test("Locks at level 3: a file that moves there does not end a locked one in its place", () => {
   for (const attributes of locks) {
-    const catalog = new TestCatalog();
+    const catalog = atLevel3();
     put(catalog, "one", 1, { attributes });
     put(catalog, "two", 2, { name: other });
     const move = (fields: object) => catalog.apply(edit({ name: other, newName: name, ...fields }));
@@ -40,9 +40,9 @@ test("Locks: a file that moves there does not end a locked one in its place", ()
   }
 });
 
-test("Locks: a former version comes back under its own name, and under no other", () => {
+test("Locks at level 3: a former version comes back under its own name, and under no other", () => {
   for (const attributes of locks) {
-    const catalog = new TestCatalog();
+    const catalog = atLevel3();
     put(catalog, "one", 1, { attributes });
     catalog.apply(remove({ name }));
     assert.equal(refusal(catalog.apply(onFormer(catalog, edit({ newName: other })))), "forbidden");
@@ -68,7 +68,7 @@ test("Locks: the same bytes mend a lost file, and keep its lock", () => {
   put(catalog, "one", 1, { attributes });
   for (const node of [n1, n2]) catalog.apply(report(node, 1, "lost"));
   const retention = { mode: "governance", forMs: 10 } as const;
-  catalog.apply({ type: "set-rules", clientId: ann, folder: "", hasLocks: true, retention });
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "", s3Versions: "enabled", hasLocks: true, retention });
   put(catalog, "one", 2, { isNewVersion: undefined });
   assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.attributes], [id(2), attributes]);
   assert.equal(catalog.range(fileRange(ann, formerNames(name), undefined)).length, 0);
@@ -84,8 +84,8 @@ test("Locks: the same bytes, sent again by a client that knows of no locks, are 
   }
 });
 
-test("Locks: no deposit of the same bytes makes a retention shorter", () => {
-  const catalog = new TestCatalog();
+test("Locks at level 3: no deposit of the same bytes makes a retention shorter", () => {
+  const catalog = atLevel3();
   put(catalog, "one", 1, { attributes: { retention: { mode: "governance", until } } });
   const again = (retention: FileAttributes["retention"]) =>
     catalog.apply(deposit("one", undefined, [], { name, attributes: { retention } }));
@@ -101,8 +101,8 @@ test("Locks: they end by the time of the command, also where the file was change
   assert.equal(former(catalog).blob.blobId, id(1));
 });
 
-test("Locks: a client with a quota cannot pile up locked versions without end", () => {
-  const catalog = new TestCatalog();
+test("Locks at level 3: a client with a quota cannot pile up locked versions without end", () => {
+  const catalog = atLevel3();
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 6 });
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", hasLocks: true });
   const outcomes = [1, 2, 3, 4, 5].map((blob) => put(catalog, `<${blob}>`, blob, { attributes: { isHeld: true } }));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientId } from "../../node/base/ids.ts";
+import { readFolder } from "../../node/catalog/folders/lookup.ts";
 import {
   type PublicationChange,
   type PublicName,
@@ -10,7 +11,7 @@ import {
 } from "../../node/catalog/publications.ts";
 import type { Command } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
-import { ann, bob, refusal, register, TestCatalog } from "./fixture.ts";
+import { ann, atLevel3, bob, refusal, register, TestCatalog } from "./fixture.ts";
 
 const photos = publicName("photos");
 const site = publicName("site");
@@ -41,18 +42,24 @@ test("Publications: a change leaves what it does not name, and where only the na
   const catalog = new TestCatalog();
   catalog.apply(publish(ann, "site/", { name: photos, reads: ["*"], indexPage: "index.html" }));
   catalog.apply(publish(ann, "site/", { name: site, lists: [""], indexPage: null }));
-  const standing = { folder: "site/", name: site, reads: ["*"], lists: [""] };
-  assert.deepEqual(readPublications(catalog, ann), [standing]);
+  const published = () => readFolder(catalog, ann, "site/")?.publication;
+  assert.deepEqual(published(), { name: site, reads: ["*"], lists: [""] });
   assert.deepEqual([readOwner(catalog, photos), readOwner(catalog, site)], [undefined, ann]);
   assert.equal(refusal(catalog.apply(publish(ann, "other/", { name: site, reads: [""] }))), "precondition-failed");
   catalog.apply(publish(ann, "site/", { reads: null, lists: null }));
-  assert.deepEqual([readPublications(catalog, ann), readOwner(catalog, site)], [[], undefined]);
+  assert.deepEqual([published(), readOwner(catalog, site)], [undefined, undefined]);
   catalog.apply(publish(ann, "site/", { reads: ["*"] }));
-  assert.deepEqual(readPublications(catalog, ann), [], "a folder without a name is not public");
+  assert.equal(published(), undefined, "a folder without a name is not public");
 });
 
-test("Publications: a client that is removed leaves its public names to others", () => {
+test("Publications: a client is not removed while it has a public name, which would stay taken", () => {
   const catalog = new TestCatalog();
+  catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
+  assert.equal(refusal(catalog.apply({ type: "remove-client", clientId: ann, at: 9 })), "precondition-failed");
+});
+
+test("Publications at level 3: a client that is removed leaves its public names to others", () => {
+  const catalog = atLevel3();
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
   catalog.apply(publish(ann, "site/", { name: site, readsMarked: true }));
   catalog.apply({ type: "remove-client", clientId: ann, at: 9 });

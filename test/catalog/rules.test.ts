@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../node/base/ids.ts";
 import { agesFrom } from "../../node/catalog/file-changes.ts";
+import { foldersIn, rulesIn } from "../../node/catalog/folders/lookup.ts";
 import { recordTag } from "../../node/catalog/preconditions.ts";
 import { ruleWork } from "../../node/catalog/rule-work.ts";
 import { type FolderRules, markOfRules, type RulesChange, readRules, rulesFor } from "../../node/catalog/rules.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
-import { ann, count, deposit, edit, ifMatch, n1, n2, n3, refusal, remove, TestCatalog } from "./fixture.ts";
+import { ann, atLevel3, count, deposit, edit, ifMatch, n1, n2, n3, refusal, remove, TestCatalog } from "./fixture.ts";
 
 const dayMs = 86_400_000;
 
@@ -15,7 +16,7 @@ function rules(folder: string, change: RulesChange): Command {
   return { type: "set-rules", clientId: ann, folder, ...change };
 }
 function rulesOf(catalog: TestCatalog): readonly FolderRules[] {
-  return readRules(catalog, catalog.client());
+  return rulesIn(["", "logs/"].flatMap((bucket) => foldersIn(catalog, ann, bucket)));
 }
 
 test("Rules: a change leaves the kinds that it does not name, and null removes one", () => {
@@ -29,12 +30,12 @@ test("Rules: a change leaves the kinds that it does not name, and null removes o
   ]);
   catalog.apply(rules("logs/", { removeAfterMs: null, later: null }));
   catalog.apply(rules("", { keepFormerMs: null }));
-  assert.deepEqual([rulesOf(catalog), catalog.client()?.hasRules], [[], undefined]);
+  assert.deepEqual([rulesOf(catalog), catalog.client()?.folders?.count], [[], 0]);
   checkCatalog(catalog);
 });
 
-test("Rules: all folders are changed at once, or none where something was changed meanwhile", () => {
-  const catalog = new TestCatalog();
+test("Rules at level 3: all folders are changed at once, or none where something was changed meanwhile", () => {
+  const catalog = atLevel3();
   const replace = (seen: readonly FolderRules[], all: readonly FolderRules[]) =>
     catalog.apply({ type: "replace-rules", clientId: ann, seen: markOfRules(seen), rules: all });
   const first = [{ folder: "a/", removeAfterMs: 5 }];
@@ -44,9 +45,9 @@ test("Rules: all folders are changed at once, or none where something was change
   ];
   assert.equal(replace([], first).type, "done");
   assert.equal(refusal(replace([], second)), "precondition-failed");
-  assert.deepEqual(rulesOf(catalog), first);
+  assert.deepEqual(readRules(catalog, catalog.client()), first);
   assert.equal(replace(first, second).type, "done");
-  assert.deepEqual(rulesOf(catalog), second);
+  assert.deepEqual(readRules(catalog, catalog.client()), second);
   assert.equal(replace(second, []).type, "done");
   assert.equal(catalog.client()?.hasRules, undefined);
   checkCatalog(catalog);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { originOf } from "../../node/catalog/file-changes.ts";
 import type { FileName } from "../../node/catalog/names.ts";
 import type { S3Versions } from "../../node/catalog/rules.ts";
+import type { VersionId } from "../../node/depot/history/version-id.ts";
 import { RequestCommands } from "../../node/depot/request-commands.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 
@@ -10,6 +11,16 @@ const name = (text: string) => text as FileName;
 const hasLeft = () => false;
 
 const cluster = await DepotCluster.start({ nodes: 2 });
+
+async function removeById(file: string, ...ids: readonly VersionId[]): Promise<readonly unknown[]> {
+  const removals = ids.map((id) => ({ name: name(file), id }));
+  const refusals = await cluster.node(0).depot.versions.s3.remove({ grant: cluster.grant, hasLeft, removals });
+  return removals.map((removal) => refusals.get(removal)?.code);
+}
+async function deleted(file: string): Promise<VersionId> {
+  const { marker } = await cluster.node(0).depot.remove(name(file), { grant: cluster.grant, ...noPreconditions });
+  return { type: "marker", id: marker?.id ?? assert.fail(), position: marker?.position ?? assert.fail() };
+}
 
 async function put(file: string, content: string) {
   return (await cluster.deposit(0, file, Buffer.from(content), { isNewVersion: true })).record;
@@ -41,7 +52,7 @@ test("S3's versions: a content without an id takes the place of the `null` versi
   await switchTo("off/", "suspended");
   for (const content of ["two", "three"]) await put(file, content);
   await remove(file, { ...noPreconditions, grant });
-  assert.equal(await versions.s3.find(grant, file, { type: "null" }), undefined);
+  assert.equal((await versions.s3.find(grant, file, { type: "null" }))?.type, "marker");
   const asked = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
   const first = (await versions.list(asked)).versions.at(-1)?.record;
   assert.ok(first);
@@ -55,33 +66,32 @@ test("S3's versions: one that is deleted goes, also where another follows it mea
   const { s3 } = cluster.node(0).depot.versions;
   const id = { type: "null" } as const;
   whileReading(() => put("on/a", "one"));
-  const refusals = await s3.remove({ grant: cluster.grant, hasLeft, name: name("on/a"), ids: [id] });
-  assert.equal(refusals.size, 0);
+  assert.deepEqual(await removeById("on/a", id), [undefined]);
   assert.equal(await s3.find(cluster.grant, name("on/a"), id), undefined);
   assert.equal((await cluster.retrieve(0, "on/a")).toString(), "one");
 });
 
-test("S3's versions: a folder that goes back to a time leaves what would not be kept as it is", async () => {
+test("S3's versions: a folder that goes back copies them, and keeps the current bytes while versioning is suspended", async () => {
   const { versions } = cluster.node(0).depot;
+  const { grant } = cluster;
   await switchTo("back/", "enabled");
-  await put("back/a", "then");
+  const then = await put("back/a", "then");
   const to = cluster.clock.wallMs();
   cluster.clock.advance(1000);
   await switchTo("back/", "suspended", null);
-  for (const file of ["back/a", "back/b"]) await put(file, "now");
-  const asked = { grant: cluster.grant, folder: "back/", to, isDryRun: false, after: undefined, hasLeft };
-  const goBack = async () => {
-    const { lost, reverted, removed } = await versions.revertFolder(asked);
-    return { lost, reverted, removed };
-  };
-  assert.deepEqual(await goBack(), { lost: 2, reverted: 0, removed: 0 });
-  for (const file of ["back/a", "back/b"]) assert.equal((await cluster.retrieve(0, file)).toString(), "now");
-  await switchTo("back/", "suspended");
-  assert.deepEqual(await goBack(), { lost: 0, reverted: 1, removed: 1 });
+  const later = [await put("back/a", "now"), await put("back/b", "now")];
+  const asked = { grant, folder: "back/", to, isDryRun: false, after: undefined, hasLeft };
+  const { lost, reverted, removed } = await versions.revertFolder(asked);
+  assert.deepEqual({ lost, reverted, removed }, { lost: [], reverted: ["back/a"], removed: ["back/b"] });
   assert.equal((await cluster.retrieve(0, "back/a")).toString(), "then");
+  for (const { name: file, blob, updatedAt } of [then, ...later]) {
+    const entry = await versions.s3.find(grant, file, { type: "version", blobId: blob.blobId });
+    assert.equal(entry?.type === "version" && entry.record.updatedAt, updatedAt, "it has its id and its time");
+  }
+  assert.deepEqual((await versions.revertFolder(asked)).reverted, [], "the copy is as good as its source");
 });
 
-test("S3's versions: a folder that goes back ends no `null` version by the files that it removes", async () => {
+test("S3's versions: a folder that goes back destroys no `null` version by the files that it removes", async () => {
   const { versions, remove } = cluster.node(0).depot;
   const { grant } = cluster;
   await put("spared/a", "zero");
@@ -93,56 +103,55 @@ test("S3's versions: a folder that goes back ends no `null` version by the files
   await put("spared/a", "one");
   await switchTo("spared/", "suspended");
   const asked = { grant, folder: "spared/", to, isDryRun: false, after: undefined, hasLeft };
-  assert.equal((await versions.revertFolder(asked)).removed, 1);
-  assert.ok(await versions.s3.find(grant, name("spared/a"), { type: "null" }));
+  assert.equal((await versions.revertFolder(asked)).removed.length, 1);
+  const asHistory = { grant, of: { name: name("spared/a") }, onlyRemoved: false, after: undefined, limit: 9 };
+  const kept = (await versions.list(asHistory)).versions.map(({ record }) => record.s3Version);
+  assert.deepEqual(kept, ["own", "own"]);
 });
 
 test("S3's versions: a delete marker goes alone where another content came and was deleted meanwhile", async () => {
-  const { depot } = cluster.node(0);
-  const remove = () => depot.remove(name("between/a"), { grant: cluster.grant, ...noPreconditions });
   await switchTo("between/", "enabled");
-  const { blob, version } = await put("between/a", "one");
-  await remove();
+  await put("between/a", "one");
+  const marker = await deleted("between/a");
   whileReading(async () => {
     await put("between/a", "two");
-    await remove();
+    await deleted("between/a");
   });
-  const marker = { type: "marker", blobId: blob.blobId, broughtBy: version } as const;
-  const { s3 } = depot.versions;
-  const refusals = await s3.remove({ grant: cluster.grant, hasLeft, name: name("between/a"), ids: [marker] });
-  assert.equal(refusals.size, 0);
+  assert.deepEqual(await removeById("between/a", marker), [undefined]);
   await assert.rejects(cluster.retrieve(0, "between/a"), { code: "file-not-found" });
-  assert.equal(await s3.find(cluster.grant, name("between/a"), marker), undefined);
+  assert.equal(await cluster.node(0).depot.versions.s3.find(cluster.grant, name("between/a"), marker), undefined);
 });
 
-test("S3's versions: a delete marker that stays for want of room is refused as often as it is named", async (t) => {
-  const { depot } = cluster.node(0);
-  t.after(() => depot.editClient(cluster.client, { quotaBytes: 1e12 }));
-  await switchTo("full/", "enabled");
-  const { blob, version } = await put("full/a", "larger than the quota");
-  await depot.remove(name("full/a"), { grant: cluster.grant, ...noPreconditions });
-  await depot.editClient(cluster.client, { quotaBytes: 1 });
-  const ids = [1, 2].map(() => ({ type: "marker", blobId: blob.blobId, broughtBy: version }) as const);
-  const refusals = await depot.versions.s3.remove({ grant: cluster.grant, hasLeft, name: name("full/a"), ids });
-  assert.deepEqual(
-    ids.map((id) => refusals.get(id)?.code),
-    ["not-enough-space", "not-enough-space"],
-  );
+test("S3's versions: many of one name go by one request, in any order, and the newest that is left is current", async () => {
+  await switchTo("many/", "enabled");
+  const ids: VersionId[] = [];
+  for (const content of ["one", "two", "three"]) {
+    ids.push({ type: "version", blobId: (await put("many/a", content)).blob.blobId }, await deleted("many/a"));
+  }
+  const [, ...others] = ids;
+  const { applied } = cluster.node(0).replication;
+  assert.deepEqual(await removeById("many/a", ...others, ...others), Array(10).fill(undefined));
+  assert.equal((await cluster.retrieve(0, "many/a")).toString(), "one");
+  assert.equal(cluster.node(0).replication.applied - applied, 1);
 });
 
 test("S3's versions: a repeated deletion leaves what is `null` by now, and says again which version is locked", async () => {
   const { grant } = cluster;
   const { s3 } = cluster.node(0).depot.versions;
-  const common = { grant, hasLeft, name: name("some/a") };
+  const file = name("some/a");
   await put("some/a", "zero");
   await switchTo("some/", "enabled");
   const { blob } = await put("some/a", "one");
-  const locked = { type: "version", blobId: blob.blobId } as const;
-  await s3.edit({ ...common, id: locked, attributes: { isHeld: true } });
+  const locked = { name: file, id: { type: "version", blobId: blob.blobId } } as const;
+  await s3.edit({ grant, hasLeft, ...locked, attributes: { isHeld: true } });
   await switchTo("some/", "suspended");
   const repeat = async () => {
-    const commands = new RequestCommands({ grant, name: common.name, verb: "remove", key: "a key" });
-    const refusals = await s3.remove({ ...common, ids: [{ type: "null" }, locked], commands });
+    const commands = new RequestCommands({ grant, name: file, verb: "remove", key: "a key" });
+    const refusals = await s3.remove({
+      grant,
+      hasLeft,
+      removals: [{ name: file, id: { type: "null" }, commands }, locked],
+    });
     return [refusals.size, refusals.get(locked)?.code];
   };
   assert.deepEqual(await repeat(), [1, "forbidden"]);

@@ -121,8 +121,9 @@ test("Versions: a file gets a former content again, and what it had is not lost"
   assert.equal((await to(record.version)).version, record.version, "it is that already");
   await to(two);
   assert.equal(String(await cluster.retrieve(0, "undo/a")), "two");
-  await assert.rejects(to(one), { code: "file-not-found" }, "it came back as another version");
-  assert.equal(await bytesOf("undo/a", record.version), "one");
+  assert.deepEqual([await bytesOf("undo/a", one), await bytesOf("undo/a", record.version)], ["one", "one"]);
+  await to(one);
+  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one", "its first number still names it");
 });
 
 test("Versions: a folder is again what it was at a time, as often as one likes", async () => {
@@ -215,12 +216,11 @@ test("Versions: a folder that goes back keeps a file whose version of then the g
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
   await replication.propose({ type: "remove", clientId, name, preconditions, at: cluster.clock.wallMs() });
   await put("full/again", "new");
-  const laterMs = cluster.clock.wallMs();
   await put("full/later", "new");
   const request = { grant: cluster.grant, folder: "full/", hasLeft: undefined, after: undefined, isDryRun: false };
   const { removed, lost, unchanged } = counted(await depot.versions.revertFolder({ ...request, to: thenMs }));
-  assert.deepEqual([removed, lost, unchanged], [0, 2, 1], "it is not known any more which of them were there");
-  assert.equal((counted(await depot.versions.revertFolder({ ...request, to: laterMs })).removed, 1));
+  assert.deepEqual([removed, lost, unchanged], [1, 1, 1], "its delete marker tells which of them was there");
+  assert.equal(String(await cluster.retrieve(0, "full/again")), "new");
 });
 
 test("Versions: a key sees those of its folder, and only one that writes brings any back or ends them", async () => {
@@ -273,14 +273,14 @@ test("Versions: what is removed for good frees its room", async () => {
 
 test("Versions: a key that only adds pushes none out by filling the quota, in whatever way it deposits", async () => {
   const own = await DepotCluster.start({ nodes: 1 });
-  const { depot, replication } = own.node(0);
+  const { depot } = own.node(0);
   await depot.rules.set(own.grant, "", { keepFormerMs: 7 * dayMs });
   await depot.editClient(own.client, { quotaBytes: 1000 });
   for (const byte of [1, 2]) await own.deposit(0, "a", Buffer.alloc(400, byte));
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
-  const { key } = await depot.addKey(own.grant, terms);
-  const grant = grantOf(replication.catalog, key.keyId);
-  const full = { code: "not-enough-space", message: /400 in former versions, which this key may not push out/ };
+  const { key, secret } = await depot.addKey(own.grant, terms);
+  const grant = await depot.authenticate({ clientId: key.keyId, secret });
+  const full = { code: "not-enough-space", message: /400 in noncurrent versions, which this key may not push out/ };
   await assert.rejects(own.deposit(0, "b", Buffer.alloc(201), { grant }), full);
   const upload = { ...noPreconditions, preconditions: noPreconditions, name: parseFileName("b"), metadata: "" };
   const facts = { sizeBytes: 201, sha256: undefined, contentType: undefined, replicas: undefined };
@@ -309,7 +309,7 @@ test("Versions: two nodes that carry the same request out bring each file back o
     await other.depot.versions.revertFolder(asked("race/a"));
     return await decided.mock.calls[0]?.result;
   });
-  assert.equal((counted(await depot.versions.revertFolder(asked("race/"))).reverted, 2));
+  assert.equal((await depot.versions.revertFolder(asked("race/"))).reverted.length, 2);
   assert.deepEqual(
     await Promise.all(["race/a", "race/b"].map(async (name) => String(await cluster.retrieve(2, name)))),
     ["old", "old"],

@@ -1,7 +1,9 @@
 import { invariant } from "../../base/invariant.ts";
 import { arrivalAt, refuseLoss } from "../../catalog/arrival.ts";
+import { hasStoredModel } from "../../catalog/level.ts";
 import type { FileName } from "../../catalog/names.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
+import { readLevel } from "../../catalog/tables.ts";
 import type { FileRecord, Outcome, Preconditions } from "../../catalog/types.ts";
 import { requireWrite, withoutCounts } from "../allowed.ts";
 import { change, order } from "../change.ts";
@@ -48,7 +50,9 @@ export function lossByRevert(
   grant: Grant,
   name: FileName,
 ): Outcome | undefined {
+  // Level 3 cannot keep a version `null` under an id of its own.
+  const isRevert = hasStoredModel(readLevel(replication.catalog)) || undefined;
   const context = { index: replication.applied, actor: actorOf(grant) };
-  const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert: true } as const;
+  const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;
   return refuseLoss(arrivalAt(replication.catalog, context, command, name));
 }
