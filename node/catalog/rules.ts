@@ -33,6 +33,8 @@ export interface Rules {
   readonly retention?: UsualRetention | undefined;
   /** Uploads in parts by S3 that are unfinished after so long are given up. */
   readonly endUploadsMs?: number | undefined;
+  /** A delete marker of S3 is removed once it is the only entry that S3 lists for its name. */
+  readonly expiresLoneMarkers?: true | undefined;
   /** What S3's lifecycle configuration of a bucket says, in its own words: the door reads it. */
   readonly lifecycle?: string | undefined;
 }
@@ -73,6 +75,7 @@ const definitions: Definitions<Rules> = {
   retention: { number: 7, level, ...rowOf<UsualRetention>({ mode: choice(retentionModes), forMs: whole }) },
   endUploadsMs: { number: 8, level, ...whole },
   lifecycle: { number: 10, level, ...same((value) => textOf(value, maxLifecycleLength)) },
+  expiresLoneMarkers: { number: 12, level: 4, ...same(markOf) }, // a command has other fields 9 and 11
 };
 export const ruleKinds = new OptionalFields(definitions);
 /** As a command has them. */
