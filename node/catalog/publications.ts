@@ -2,19 +2,26 @@
  * The folders that clients show to everyone, each under a public name, which only one client has.
  *
  *   2A clientId      [[folder, its publication], …]     up to level 3; later it is part of each folder's row
- *   2C public name   clientId
+ *   2C public name   clientId, and from level 4 on the folder
  */
 import type { Brand } from "../base/brand.ts";
 import type { ClientId } from "../base/ids.ts";
-import { decodeKeyId } from "./access-keys.ts";
-import { decodeFields, encodeFields, fieldsOf, listOf, malformed, markOf, textOf } from "./fields.ts";
+import { decodeFields, encodeFields, fieldsOf, idOf, listOf, malformed, markOf, textOf } from "./fields.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
 import { many, same } from "./layouts.ts";
 import { maxAttributeLength } from "./limits.ts";
 import { maxNameBytes } from "./names.ts";
-import { changedFolder, type Definitions, OptionalFields, type OrNull, orNull } from "./optional-fields.ts";
+import {
+  changedFolder,
+  type Definitions,
+  OptionalFields,
+  type OrNull,
+  openFieldsOf,
+  orNull,
+} from "./optional-fields.ts";
 import { Remembered } from "./remembered.ts";
 import type { CatalogView } from "./types.ts";
+import { uuidToBytes } from "./uuid-bytes.ts";
 
 /** What everyone asks for: 3 to 63 characters, as in a bucket's name, which can be part of a host's. */
 export type PublicName = Brand<string, "PublicName">;
@@ -82,8 +89,27 @@ export function readPublications(view: CatalogView, clientId: ClientId): readonl
 
 /** Whose folder has a public name. @throws likewise */
 export function readOwner(view: CatalogView, name: PublicName): ClientId | undefined {
+  return readPublicName(view, name)?.clientId;
+}
+
+export interface PublicNameRow {
+  readonly clientId: ClientId;
+  /** Undefined in a row of level 3. */
+  readonly folder: string | undefined;
+}
+
+/** @throws likewise */
+export function readPublicName(view: CatalogView, name: PublicName): PublicNameRow | undefined {
   const value = view.get(publicNameKey(name));
-  return value === undefined ? undefined : decodeKeyId(value);
+  if (value === undefined) return undefined;
+  return decodeFields(value, "catalog-damaged", "a public name", (fields) => {
+    const [id, folder] = openFieldsOf(fields, 1);
+    return { clientId: idOf(id), folder: folder === undefined ? undefined : textOf(folder, maxNameBytes) };
+  });
+}
+
+export function encodePublicName(clientId: ClientId, folder: string): Uint8Array {
+  return encodeFields([uuidToBytes(clientId), folder]);
 }
 
 export function encodePublications(all: readonly Publication[]): Uint8Array {

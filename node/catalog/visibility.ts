@@ -8,9 +8,10 @@
 import type { ClientId, LogIndex } from "../base/ids.ts";
 import { matchesPattern } from "../base/one-star.ts";
 import { type BucketSettings, bucketOf, type Folder } from "./folders/folder.ts";
-import { readFolder } from "./folders/lookup.ts";
-import type { PublicTerms } from "./publications.ts";
-import type { CatalogView, FileRecord } from "./types.ts";
+import { publishedFolder, readFolder } from "./folders/lookup.ts";
+import type { PublicName, PublicTerms } from "./publications.ts";
+import { readClient } from "./tables.ts";
+import type { CatalogView, ClientRecord, FileRecord } from "./types.ts";
 
 /** What everyone may do with the files of one folder, after the bucket's blocks and ownership. */
 export interface PublicAccess extends Pick<PublicTerms, "name" | "indexPage" | "errorPage"> {
@@ -24,6 +25,18 @@ export interface PublicAccess extends Pick<PublicTerms, "name" | "indexPage" | "
 }
 
 type AclFacts = Pick<FileRecord, "attributes" | "aclEpoch">;
+
+/** Undefined: no client has published a folder by this name, or its client is disabled. */
+export function publicAccess(
+  view: CatalogView,
+  name: PublicName,
+): { readonly client: ClientRecord; readonly access: PublicAccess } | undefined {
+  const found = publishedFolder(view, name);
+  const client = found && readClient(view, found.clientId);
+  if (found === undefined || client === undefined || client.isDisabled === true) return undefined;
+  const access = accessTo(view, client.clientId, found.folder);
+  return access && { client, access };
+}
 
 /** Undefined: the folder is not published. */
 export function accessTo(view: CatalogView, clientId: ClientId, folder: Folder): PublicAccess | undefined {

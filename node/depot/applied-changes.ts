@@ -16,6 +16,9 @@ export interface Change {
     | "delete-marker"
     | "set-rules"
     | "set-publication"
+    | "create-bucket"
+    | "set-bucket"
+    | "delete-bucket"
     | "add-key"
     | "remove-key";
   readonly name?: string;
@@ -42,11 +45,25 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
   }
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
-  if (command.type === "set-rules" || command.type === "set-publication")
-    return [{ change: command.type, folder: command.folder }];
-  if (command.type === "add-key" || command.type === "remove-key")
-    return [{ change: command.type, keyId: command.keyId }];
-  return command.type === "replace-rules" ? [{ change: "set-rules" }] : [];
+  switch (command.type) {
+    case "set-rules":
+    case "set-publication":
+    case "create-bucket":
+    case "set-bucket":
+      return [{ change: command.type, folder: command.folder }];
+    case "set-bucket-rules":
+      return [{ change: "set-rules", folder: command.folder }];
+    case "replace-rules":
+      return [{ change: "set-rules" }];
+    case "delete-bucket":
+      // The first of its two commands only prepares the deletion.
+      return command.emptyAt === undefined ? [] : [{ change: command.type, folder: command.folder }];
+    case "add-key":
+    case "remove-key":
+      return [{ change: command.type, keyId: command.keyId }];
+    default:
+      return [];
+  }
 }
 
 function fileChanges(command: FileCommand, record: FileRecord | undefined): readonly Change[] {

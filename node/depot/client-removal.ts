@@ -3,7 +3,9 @@ import type { ClientId } from "../base/ids.ts";
 import { decodeKeyId } from "../catalog/access-keys.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
 import { isClientId } from "../catalog/decide-client.ts";
-import { fileRange, provingKeyRange } from "../catalog/keys.ts";
+import { configuredBuckets, readPrefixes } from "../catalog/folders/lookup.ts";
+import { eventOfRow } from "../catalog/history/entries.ts";
+import { eventRange, fileRange, provingKeyRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
 import { hiddenMark } from "../catalog/names.ts";
 import { type Row, readClient, readLevel } from "../catalog/tables.ts";
@@ -22,9 +24,11 @@ export interface ClientRemoval extends Pick<Asked, "hasLeft"> {
 
 /** A request goes on for so long before it answers how much is left. */
 const longestMs = 2000;
+/** While some are left the log refuses to remove the client, and the removal goes round again. */
+const bucketsAtOnce = 1000;
 
 /**
- * Removes a client: it is disabled, so that nothing comes any more, then its files go, then its keys, and itself. A call
+ * Removes a client: it is disabled, so that nothing comes any more, then its files and settings go, then its keys, and itself. A call
  * removes as much as it can in a short time, so one that is broken off is repeated, and goes on where it ended.
  * @returns what is left; undefined once the client is removed, also by a former call
  * @throws {DepositoError} `client-not-found`, `no-quorum`; `forbidden`: only files are left that are locked (`locks.ts`)
@@ -53,9 +57,9 @@ export async function removeClient(
   return readClient(catalog, clientId);
 }
 
-/** Removes the client's files, then its keys, then the client. @throws {DepositoError} `forbidden`: some of the files are locked */
+/** Removes the client's files, histories and folders, then its keys, then the client. @throws {DepositoError} `forbidden`: some of the files are locked */
 async function* commandsFor(
-  options: PacedCatalog,
+  options: Pick<DepotOptions, "replication"> & PacedCatalog,
   removal: Extract<Command, { type: "remove-client" }>,
 ): AsyncGenerator<Command> {
   const { clientId, at } = removal;
@@ -76,8 +80,44 @@ async function* commandsFor(
       yield { type: "batch", commands };
   const refusal = locked.refusal("the client stays too, disabled, and can be removed then");
   if (refusal !== undefined) throw refusal;
+  for await (const events of pagesOfRows(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
+    yield* inBatches(
+      events.map(({ name, type, position }) => ({
+        type: "remove-entry",
+        clientId,
+        name,
+        entry: { type, position },
+        at,
+      })),
+    );
+  yield* folderRemovals(options, removal);
   const keyOf = ({ value }: Row) => decodeKeyId(value);
   for await (const keys of pagesOfRows(options, { signal, range: provingKeyRange(clientId), read: keyOf }))
     for (const keyId of keys) yield { type: "remove-key", clientId, keyId };
   yield removal;
+}
+
+/** A batch changes each name once, so a name's further entries go into the batches that follow. */
+function* inBatches(all: readonly FileCommand[]): Generator<Command> {
+  const batches: FileCommand[][] = [];
+  for (const ofName of Map.groupBy(all, ({ name }) => name).values())
+    for (const [at, command] of ofName.entries()) {
+      batches[at] ??= [];
+      batches[at].push(command);
+    }
+  for (const commands of batches) yield { type: "batch", commands };
+}
+
+/** Nothing arrives for a disabled client, so its buckets need no second scan. */
+async function* folderRemovals(
+  { replication }: Pick<DepotOptions, "replication">,
+  { clientId, at }: Extract<Command, { type: "remove-client" }>,
+): AsyncGenerator<Command> {
+  const { catalog } = replication;
+  const some = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsAtOnce });
+  // The empty bucket stands for the folders that lie in none.
+  for (const folder of readPrefixes(catalog, clientId, "").length > 0 ? ["", ...some] : some) {
+    yield { type: "delete-bucket", clientId, folder, at };
+    yield { type: "delete-bucket", clientId, folder, at, emptyAt: replication.applied };
+  }
 }

@@ -17,6 +17,7 @@ import { deposit, foreseeDeposit } from "./deposit.ts";
 import { edit, planEdit } from "./edit.ts";
 import { fileEvents } from "./file-events.ts";
 import { nodesNow, standingOf, standingsNow } from "./file-standing.ts";
+import { bucketVerbs } from "./folders/buckets.ts";
 import { Grant } from "./grant.ts";
 import { versionVerbs } from "./history/verbs.ts";
 import { moveLeadership } from "./leadership.ts";
@@ -85,6 +86,7 @@ export function createDepot(node: DepotOptions): RunningDepot {
     edit: (request: EditRequest) => clients.during(() => edit(options, ledger, request)),
     remove: (name: FileName, terms: RemovalTerms) => clients.during(() => remove(options, name, terms)),
   };
+  const folders = { ...options, pace: promptTime, turns, files: single };
   return {
     ...single,
     ...inBatches({ replication, turns: new Turns(options.clock, 1) }, single),
@@ -99,12 +101,13 @@ export function createDepot(node: DepotOptions): RunningDepot {
     },
     giveSecret: (clientId, asked) => replaceSecret({ ...options, signers }, { clientId }, asked),
     ...keyVerbs({ ...options, signers, pace: promptTime, closing: closing.signal }),
-    publications: publicationVerbs(options, barrier),
+    publications: publicationVerbs(folders, barrier),
+    buckets: bucketVerbs(folders),
     clients: (page) => listClients(options, page),
     editClient: (clientId, change, asked) => editClient(options, clientId, change, asked),
     formerDeposit: (request) => formerDeposit(options, request),
     uploads,
-    rules: ruleVerbs({ ...options, pace: promptTime }),
+    rules: ruleVerbs(folders),
     versions: versionVerbs({ ...door, turns, deposit: depositNow }),
     retrieve: async (grant, name) => watched(clients, retrieve(door, grant, name)),
     record: async (grant, name) => readRecord(options.replication.catalog, grant, name),

@@ -7,8 +7,8 @@ import type { PublicName } from "../catalog/publications.ts";
 import { type SecretMark, secretMark } from "../catalog/secret-mark.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../catalog/types.ts";
+import { mayList, mayRead, type PublicAccess, publicAccess } from "../catalog/visibility.ts";
 import type { ChangeListener } from "./applied-changes.ts";
-import { mayList, mayRead, type PublicAccess, publicAccess } from "./public-access.ts";
 import type { Credentials } from "./types.ts";
 
 /** What an unknown client's secret is compared with, so that the answer takes as long. */

@@ -1,8 +1,10 @@
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Turns } from "../base/turns.ts";
+import { configuredBuckets } from "../catalog/folders/lookup.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseNameIn } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
+import { readClient } from "../catalog/tables.ts";
 import type { CatalogReader, FileRecord } from "../catalog/types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 import type { ListPage, ListRequest } from "./types.ts";
@@ -36,7 +38,9 @@ export async function list(
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
   let last: ListEntry | undefined;
-  for await (const some of entriesOf(catalog, turns, request)) {
+  const files = entriesOf(catalog, turns, request);
+  const isTopLevel = request.delimiter === "/" && !request.prefix.includes("/");
+  for await (const some of isTopLevel ? withBuckets(catalog, request, files) : files) {
     for (const entry of some) {
       // One more than asked for tells that there is a next page.
       if (records.length + prefixes.length === request.limit) return { records, prefixes, next: last && textOf(last) };
@@ -46,6 +50,32 @@ export async function list(
     }
   }
   return { records, prefixes, next: undefined };
+}
+
+/** Merges in the buckets that have rows, which are folders even without a file. */
+async function* withBuckets(
+  catalog: CatalogReader,
+  { grant, prefix, after, limit }: ListRequest,
+  files: AsyncIterable<readonly ListEntry[]>,
+): AsyncGenerator<readonly ListEntry[]> {
+  const within = grant.within(prefix);
+  if (within === undefined || readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
+  const buckets = await configuredBuckets(catalog, grant.clientId, { prefix: within, after, limit: limit + 1 });
+  const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
+  for await (const some of files) {
+    const merged: ListEntry[] = [];
+    for (const entry of some) {
+      for (let next = pending.at(-1); next !== undefined; next = pending.at(-1)) {
+        const order = Buffer.compare(Buffer.from(textOf(next)), Buffer.from(textOf(entry)));
+        if (order > 0) break;
+        if (order < 0) merged.push(next);
+        pending.pop();
+      }
+      merged.push(entry);
+    }
+    yield merged;
+  }
+  yield pending.reverse();
 }
 
 /** Some at a time, each time in a turn of its own. */

@@ -1,10 +1,12 @@
 import { hash } from "node:crypto";
 import type { CommandId } from "../base/ids.ts";
 import { wasDone } from "../catalog/answers.ts";
+import type { FolderCommand } from "../catalog/folders/decide-folders.ts";
 import { holdsAt } from "../catalog/level.ts";
 import { indexOfCommand } from "../catalog/recent-commands.ts";
+import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
-import type { Command, Outcome } from "../catalog/types.ts";
+import type { Command, CommandOf, Outcome } from "../catalog/types.ts";
 import { uuidFrom } from "../catalog/uuid-bytes.ts";
 import type { Asker, Replication } from "../consensus/types.ts";
 import type { Grant } from "./grant.ts";
@@ -13,7 +15,7 @@ import type { RequestCommands } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
 /** A change of what a client has besides files. */
-type Setting = Extract<Command, { readonly type: "set-rules" | "replace-rules" | "set-publication" | "remove-key" }>;
+type Setting = FolderCommand | CommandOf<"replace-rules" | "remove-key">;
 export type AskedSetting = Partial<Pick<Asked, "hasLeft" | "commands">>;
 export type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
 
@@ -65,4 +67,15 @@ export async function orderOnce(
   const kept = id === undefined ? {} : { keepsAnswer: true as const };
   const order = { ...command, ...kept, asker: { hasLeft, id } };
   return await (grant === "operator" ? replication.propose(order) : proposeAs(grant, replication, order));
+}
+
+/** The same where a refusal is an error. */
+export async function orderSetting(
+  replication: Pick<Replication, "catalog" | "propose">,
+  command: Setting,
+  asked: AskedSetting,
+  grant: Grant,
+): Promise<void> {
+  const outcome = await orderOnce(replication, command, asked, grant);
+  if (outcome.type === "refused") throw refusalError(outcome);
 }

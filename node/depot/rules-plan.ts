@@ -6,7 +6,7 @@ import { agesFrom } from "../catalog/file-changes.ts";
 import { keptFor } from "../catalog/history/entries.ts";
 import { fileRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
-import { lockedUntil } from "../catalog/locks.ts";
+import { isLocked, lockedUntil } from "../catalog/locks.ts";
 import { storingMembers } from "../catalog/members.ts";
 import { formerNames } from "../catalog/names.ts";
 import { ruleWork } from "../catalog/rule-work.ts";
@@ -24,7 +24,7 @@ export interface RulesPlan {
   readonly files: number;
   readonly removed: { readonly files: number; readonly bytes: number };
   readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
-  /** Files that keep another count, because it was asked for, or may have been. */
+  /** Files that keep another count, because it was asked for, or may have been, or because they are locked. */
   readonly kept: number;
   /** Noncurrent versions that are deleted at once, their size, and how many others expire earlier than before. */
   readonly versions: { readonly deleted: number; readonly bytes: number; readonly shortened: number };
@@ -61,12 +61,13 @@ async function planFiles(options: Options, request: PlanRequest): Promise<Omit<R
     const { sizeBytes } = file.blob;
     const work = ruleWork(rulesFor(request.after, file.name), file, now);
     files += 1;
-    if (work?.type === "keep") kept += 1;
+    const isForbidden = work?.type === "recount" && work.replicas < file.replicas && isLocked(file, now.nowMs);
+    if (work?.type === "keep" || isForbidden) kept += 1;
     if (work?.type === "remove") {
       removed.files += 1;
       removed.bytes += sizeBytes;
     }
-    if (work?.type === "recount") {
+    if (work?.type === "recount" && !isForbidden) {
       const more = work.replicas - file.replicas;
       recounted.files += 1;
       recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * sizeBytes;

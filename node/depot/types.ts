@@ -26,6 +26,7 @@ import type { OwnReplicas } from "../upkeep/own-replicas.ts";
 import type { FilesAtRisk } from "../upkeep/risk-survey.ts";
 import type { KeyVerbs } from "./access-keys.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
+import type { BucketVerbs } from "./folders/buckets.ts";
 import type { Grant } from "./grant.ts";
 import type { VersionVerbs } from "./history/verbs.ts";
 import type { ManyVerbs, Together } from "./many/types.ts";
@@ -338,6 +339,7 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   formerDeposit(request: Pick<DepositRequest, "grant" | "name" | "commands">): Promise<DepositAnswer | undefined>;
   /** Uploads in parts, on any node. */
   readonly uploads: ClientUploads;
+  readonly buckets: BucketVerbs;
   readonly rules: RuleVerbs;
   readonly versions: VersionVerbs;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;

@@ -47,7 +47,7 @@ test("Oversized commands: lifecycle rules beyond a client's limit are refused, a
   const cluster = await DepotCluster.start({ nodes: 1 });
   const { rules } = cluster.node(0).depot;
   const replace = (count: number) =>
-    rules.replace(cluster.grant, () =>
+    rules.replace(cluster.grant, "b/", () =>
       Array.from({ length: count }, (_, at) => ({
         folder: `b${100 + at}/`,
         lifecycle: "x".repeat(maxLifecycleLength),

@@ -8,13 +8,13 @@ import { refuse } from "../preconditions.ts";
 import { type PublicationChange, type PublicTerms, readOwner } from "../publications.ts";
 import { migrateBucket } from "../released/migrate.ts";
 import { refuseByCount } from "../replica-count.ts";
-import { markOfRules, type Rules, withVersionsKept } from "../rules.ts";
+import { markOfRules, type Rules, type RulesChange, withVersionsKept } from "../rules.ts";
 import { readClient, readFile, readMembers } from "../tables.ts";
 import type { Command, CommandOf, Outcome } from "../types.ts";
 import { exposes } from "../visibility.ts";
 import { bucketOf, type Folder, patched } from "./folder.ts";
 import { foldersIn, readFolder, rulesIn } from "./lookup.ts";
-import { putFolder } from "./write.ts";
+import { noteArrival, putFolder } from "./write.ts";
 
 export type FolderCommand = Extract<
   Command,
@@ -38,6 +38,7 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   if ("type" in decision) return decision;
   migrateBucket(draft, index, clientId, bucketOf(folder));
   for (const each of decision) putFolder(draft, index, clientId, each);
+  if (command.type !== "delete-bucket") noteArrival(draft, index, clientId, folder);
   // The empty file that earlier releases made for a bucket goes with it.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
@@ -73,13 +74,15 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   return (
     refuseByCount(change.replicas ?? undefined, members) ??
     refuseByCount(change.later?.replicas, members) ??
-    refuseLocksWithoutVersions(rules) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
+    refuseByVersioning(rules, change) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
   );
 }
 
-function refuseLocksWithoutVersions({ hasLocks, s3Versions }: Rules = {}): Outcome | undefined {
-  if (hasLocks !== true || s3Versions === "enabled") return undefined;
-  return refuse("forbidden", "object lock needs versioning to be enabled, and to stay so");
+/** Object lock needs versioning to be enabled, and to stay so. `after`: the folder's rules with the change. */
+export function refuseByVersioning(after: Rules | undefined, change: RulesChange): Outcome | undefined {
+  if (after?.hasLocks !== true || after.s3Versions === "enabled") return undefined;
+  if (change.hasLocks === undefined && change.s3Versions === undefined) return undefined;
+  return refuse("precondition-failed", "object lock needs versioning to be enabled, and to stay so");
 }
 
 /** A lifecycle configuration is the rules of several folders, which change together. */
@@ -129,7 +132,7 @@ function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-
 
 /**
  * `decide` cannot scan a bucket, so the proposer does. Without `emptyAt` the command only marks the bucket, and every arrival
- * removes the mark. If the mark from before the scan is still there, the bucket is still empty.
+ * or change of a setting removes the mark. If the mark from before the scan is still there, the bucket is still empty.
  */
 function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: CommandOf<"delete-bucket">): Decision {
   const { clientId, folder, emptyAt } = command;

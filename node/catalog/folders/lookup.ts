@@ -2,6 +2,7 @@
 import type { ClientId } from "../../base/ids.ts";
 import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../keys.ts";
 import { isHidden } from "../names.ts";
+import { type PublicName, readPublications, readPublicName } from "../publications.ts";
 import { hasReleasedRows, markedBucket, releasedFolders } from "../released/folders.ts";
 import { Remembered } from "../remembered.ts";
 import { type FileRules, type FolderRules, readRules, rulesFor } from "../rules.ts";
@@ -40,6 +41,19 @@ export function foldersIn(
 
 export function readFolder(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
   return foldersIn(view, clientId, bucketOf(prefix), (each) => each === prefix)[0];
+}
+
+/** The folder that is published under a name. */
+export function publishedFolder(
+  view: CatalogView,
+  name: PublicName,
+): { readonly clientId: ClientId; readonly folder: Folder } | undefined {
+  const row = readPublicName(view, name);
+  if (row === undefined) return undefined;
+  const { clientId } = row;
+  const prefix = row.folder ?? readPublications(view, clientId).find((each) => each.name === name)?.folder;
+  const folder = prefix === undefined ? undefined : readFolder(view, clientId, prefix);
+  return folder && { clientId, folder };
 }
 
 /** The rules that hold for a file of this name. */

@@ -1,8 +1,8 @@
 import type { ClientId, LogIndex } from "../../base/ids.ts";
-import { encodeKeyId } from "../access-keys.ts";
 import type { Draft } from "../draft.ts";
 import { encodeFields } from "../fields.ts";
 import { folderIndexKey, folderKey, publicNameKey } from "../keys.ts";
+import { encodePublicName } from "../publications.ts";
 import { readClient } from "../tables.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { readFolderRow, readPrefixes } from "./lookup.ts";
@@ -19,7 +19,8 @@ export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, fol
   if (client === undefined || (before === undefined && value === undefined)) return;
   draft.write(folderKey(clientId, prefix), value);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
-  if (folder.publication !== undefined) draft.write(publicNameKey(folder.publication.name), encodeKeyId(clientId));
+  if (folder.publication !== undefined)
+    draft.write(publicNameKey(folder.publication.name), encodePublicName(clientId, prefix));
   const added = Number(value !== undefined) - Number(before !== undefined);
   draft.putClient({ ...client, folders: { count: (client.folders?.count ?? 0) + added, changedBy: index } });
   if (added === 0) return;
@@ -29,7 +30,7 @@ export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, fol
   draft.write(folderIndexKey(clientId, bucket), prefixes.length === 0 ? undefined : encodeFields(prefixes));
 }
 
-/** A file or a delete marker arrives under this name, which calls off a deletion of its bucket that is being prepared. */
+/** A file, a delete marker or a setting arrives under this name, which calls off a deletion of its bucket that is being prepared. */
 export function noteArrival(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
   const bucket = bucketBeingDeleted(draft, clientId, name);
   if (bucket !== undefined) putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });

@@ -9,7 +9,7 @@ import { migrationKey } from "../keys.ts";
 import { hasStoredModel } from "../level.ts";
 import type { FileName } from "../names.ts";
 import { readPublications } from "../publications.ts";
-import { readRules } from "../rules.ts";
+import { type FolderRules, type Rules, readRules } from "../rules.ts";
 import { readClient, readFile, readLevel } from "../tables.ts";
 import type { CatalogView } from "../types.ts";
 
@@ -33,8 +33,14 @@ export function releasedFolders(view: CatalogView, clientId: ClientId, bucket?: 
   const add = (prefix: string, facts: Omit<Folder, "prefix">) =>
     found.set(prefix, { ...found.get(prefix), prefix, ...facts });
   const publications = readPublications(view, clientId).filter(isWanted);
-  for (const { folder, ...rules } of readRules(view, readClient(view, clientId)).filter(isWanted))
-    add(folder, { rules });
+  const ruled = readRules(view, readClient(view, clientId)).filter(isWanted);
+  for (const { folder, ...rules } of ruled) add(folder, { rules });
+  // Level 3 has no rule for this, since its delete markers go with their versions.
+  for (const { asks, told } of ruled
+    .filter(({ lifecycle }) => lifecycle?.includes("DeleteMarker"))
+    .flatMap(lifecycleOf))
+    if (asks !== undefined && told?.Expiration?.ExpiredObjectDeleteMarker?.trim() === "true")
+      add(asks.folder, { rules: { ...found.get(asks.folder)?.rules, expiresLoneMarkers: true } });
   for (const { folder, blocks: _, ...publication } of publications) add(folder, { publication });
   for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
     const marked = markedBucket(view, clientId, prefix);
@@ -47,6 +53,23 @@ export function releasedFolders(view: CatalogView, clientId: ClientId, bucket?: 
   return [...found.values()].toSorted((one, other) =>
     Buffer.compare(Buffer.from(one.prefix), Buffer.from(other.prefix)),
   );
+}
+
+/** A rule of a lifecycle configuration as level 3 stores it; without `asks` it is disabled. */
+interface StoredLifecycleRule {
+  readonly asks?: FolderRules;
+  readonly told?: { readonly Expiration?: { readonly ExpiredObjectDeleteMarker?: string } };
+}
+
+/** The log takes any text for a configuration, so one that does not parse has no rules. */
+export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycleRule[] {
+  if (lifecycle === undefined) return [];
+  try {
+    const { rules } = JSON.parse(lifecycle) as { readonly rules?: readonly StoredLifecycleRule[] };
+    return Array.isArray(rules) ? rules : [];
+  } catch {
+    return [];
+  }
 }
 
 /** What the marker file of a bucket says; undefined if it has none. */

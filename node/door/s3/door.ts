@@ -135,7 +135,7 @@ class S3Protocol implements Protocol {
       await this.#shares.transfers.next();
     }
     const whole = { ...exchange, grant, query, bucket, key, signing, payload, long: this.#shares.long };
-    if (request.headers.origin !== undefined) await applyRules(this.#options, whole);
+    if (request.headers.origin !== undefined) applyRules(this.#options, whole);
     await operation.run(this.#options, whole);
   }
 

@@ -67,7 +67,6 @@ const maxKeyBytes = 1024;
 
 /** @throws {S3Error} `KeyTooLongError`, `InvalidArgument`; {DepositoError} `invalid-name` */
 export function fileNameOf({ bucket, key }: { readonly bucket: string; readonly key: string }): FileName {
-  // What is left of the name is the empty file that marks the bucket.
   if (key === "") throw new S3Error("InvalidArgument", "a key has at least one character");
   if (Buffer.byteLength(key) > maxKeyBytes) throw new S3Error("KeyTooLongError", "Your key is too long");
   return parseFileName(prefixOf(bucket) + key);
@@ -98,19 +97,16 @@ type BucketOf = Pick<S3Exchange, "grant" | "bucket">;
 const filesOfBuckets = new Map<string, FileName>();
 const mostKnownBuckets = 1000;
 
-/** Whether anything is in a bucket, its marker too. */
+/** A bucket exists while it has a row or a file. */
 export async function bucketExists({ depot }: S3Options, { grant, bucket }: BucketOf): Promise<boolean> {
   if (bucket === wholeDepot) return true;
   // What a key is made for is there, also while it is empty.
   if (grant.folder.startsWith(prefixOf(bucket))) return true;
   const prefix = prefixOf(bucket);
+  if (depot.buckets.isConfigured(grant, prefix)) return true;
   const owned = `${grant.clientId} ${bucket}`;
-  const isThere = async () => {
-    // Most have the file that marks them.
-    await depot.record(grant, filesOfBuckets.get(owned) ?? parseFileName(prefix));
-    return true;
-  };
-  if (await isThere().catch(() => false)) return true;
+  const known = filesOfBuckets.get(owned);
+  if (known !== undefined && (await depot.record(grant, known).catch(() => undefined)) !== undefined) return true;
   const { records } = await depot.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
   const [first] = records;
   if (filesOfBuckets.size >= mostKnownBuckets) filesOfBuckets.clear();

@@ -108,7 +108,7 @@ const onObject = routed("/{bucket}/{key}", {
       ? putObject(options, exchange)
       : copyObject(options, exchange),
   ),
-  "DELETE ": guarded(deleteObject),
+  "DELETE ": deleteObject,
   "POST uploads": guarded(beginUpload),
   "PUT uploadId": (options, exchange) =>
     exchange.request.headers["x-amz-copy-source"] === undefined

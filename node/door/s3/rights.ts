@@ -3,6 +3,7 @@
  * costs no parsing. The depot still decides each change.
  */
 import { forbidden, requireDeposit, requireWhole, requireWrite } from "../../depot/allowed.ts";
+import { requireBucketWrite } from "../../depot/folders/buckets.ts";
 import { fileNameOf, prefixOf, type S3Exchange, soughtNameOf } from "./exchange.ts";
 
 /** @throws {DepositoError} `forbidden`; `file-not-found` for an object outside the key's folder */
@@ -17,10 +18,7 @@ export const mayChangeSomething: RightsCheck = ({ grant }) => {
   if (!grant.may("add")) throw forbidden("only read");
 };
 
-export const mayChangeBucket: RightsCheck = ({ grant, bucket }) => {
-  if (!grant.may("write") || !grant.reaches(prefixOf(bucket)))
-    throw forbidden("not change the settings of this bucket");
-};
+export const mayChangeBucket: RightsCheck = ({ grant, bucket }) => requireBucketWrite(grant, prefixOf(bucket));
 
 export const mayChangeRules: RightsCheck = ({ grant }) => requireWhole(grant, "change the rules of folders");
 

@@ -7,6 +7,7 @@ import {
   publishing,
 } from "../../../../client/public-folders.ts";
 import { DepositoError } from "../../../base/errors.ts";
+import { bucketOf } from "../../../catalog/folders/folder.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import { type Publication, type PublicName, parsePublicName } from "../../../catalog/publications.ts";
 import { forbidden } from "../../../depot/allowed.ts";
@@ -29,11 +30,12 @@ const params = z.object({
 /** What the client shows to everyone: `GET /v1/public-folders`, `PUT` and `DELETE /v1/public-folders/{name}`. */
 export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
   const { depot, config } = options;
-  const jsonOf = ({ request }: Exchange, each: Publication): PublicFolderJson => {
-    const { folder, name, reads = [], readsMarked, lists, isListedByAcl, indexPage = null, errorPage = null } = each;
+  const jsonOf = ({ request }: Exchange, grant: Grant, each: Publication): PublicFolderJson => {
+    const { folder, name, indexPage = null, errorPage = null } = each;
+    const { reads = [], lists = [], aclEpoch } = depot.publications.access(grant, each) ?? {};
     const url = addressOf(name, s3Url(options, request.headers.host), config.s3?.domains);
-    const list = isListedByAcl === true || lists?.includes("") === true;
-    const files = reads.includes("*") ? "all" : reads.length > 0 || readsMarked === true ? "some" : "none";
+    const list = lists.includes("");
+    const files = reads.includes("*") ? "all" : reads.length > 0 || aclEpoch !== undefined ? "some" : "none";
     return { folder, name, url, files, list, indexPage, errorPage };
   };
   return [
@@ -47,7 +49,7 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
       },
       async handle(exchange, grant) {
         const all = await depot.publications.list(grant);
-        const json: PublicFolders = { folders: all.map((each) => jsonOf(exchange, each)) };
+        const json: PublicFolders = { folders: all.map((each) => jsonOf(exchange, grant, each)) };
         sendJson(exchange, 200, json);
       },
     },
@@ -71,8 +73,8 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
             "invalid-body",
             `name: 3 to 63 lower-case letters, digits, dots and hyphens are needed`,
           );
-        const blocks = depot.publications.blocks(grant, folder);
-        if (blocks.has("BlockPublicPolicy") || blocks.has("RestrictPublicBuckets"))
+        const { blocks = [] } = depot.buckets.settings(grant, bucketOf(folder));
+        if (blocks.includes("BlockPublicPolicy") || blocks.includes("RestrictPublicBuckets"))
           throw new DepositoError(
             "forbidden",
             "S3's block of public access to this bucket forbids it: delete that first",
@@ -82,7 +84,7 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
         const said = JSON.stringify([name, list, indexPage, errorPage]);
         const made = await depot.publications.set(grant, folder, change, askedOf(exchange, grant, folder, said));
         if (made === undefined) throw forbidden("not publish it: it was unpublished meanwhile");
-        sendJson(exchange, 200, jsonOf(exchange, made));
+        sendJson(exchange, 200, jsonOf(exchange, grant, made));
       },
     },
     {
@@ -90,7 +92,7 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
       path: `${path}/{name}`,
       auth: "client",
       describe: {
-        summary: "Show a folder to nobody else any more; its public name is free again",
+        summary: "Show a folder, and the folders in it, to nobody else any more; their public names are free again",
         request: { params, headers: repeatable },
         responses: { 204: { description: "It is private" } },
       },

@@ -18,6 +18,7 @@ export interface LifecycleRule {
 /** As S3 writes it. */
 export interface ToldRule extends XmlFields {
   readonly ID: string;
+  readonly Expiration?: Readonly<Record<string, string | number | undefined>> | undefined;
 }
 
 /** That of the bucket whose files' names begin so; undefined: none was put. */

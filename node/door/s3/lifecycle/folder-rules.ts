@@ -8,20 +8,14 @@
  * cannot say, such as a longer time inside a shorter one: it neither tells nor changes them.
  */
 import { isDeepStrictEqual } from "node:util";
-import {
-  changedRules,
-  type FolderRules,
-  forEverMs,
-  keepsOnlyVersions,
-  type RulesChange,
-} from "../../../catalog/rules.ts";
+import { changedRules, type FolderRules, forEverMs, type RulesChange } from "../../../catalog/rules.ts";
 import { S3Error } from "../errors.ts";
 import { type Kinds, kinds, only, shortest, walkFolders } from "./combine.ts";
 import { configurationOf, type LifecycleConfiguration, type ToldRule, textOfConfiguration } from "./configuration.ts";
 
 export const dayMs = 86_400_000;
 
-/** All rules of a client, once the bucket whose files' names begin with `bucket` has this configuration; undefined: none. */
+/** The rules of all folders, once the bucket whose files' names begin with `bucket` has this configuration; undefined: none. */
 export function withConfiguration(
   all: readonly FolderRules[],
   bucket: string,
@@ -35,11 +29,28 @@ export function withConfiguration(
     const kept = isOwn ? usualKeep(all, bucket, folder) : undefined;
     return [folder, { ...removing(said), keepFormerMs: kept }] as const;
   });
-  const rules = withoutOthers(withChanges(all, [...removals, ...next]), bucket, next);
+  const markers = markerChanges(all, bucket, configuration);
+  const rules = withoutOthers(withChanges(all, [...removals, ...next, ...markers]), bucket, next);
   // Without one, what others have said of former versions would look like S3's.
   const isNeeded = configuration !== undefined || sayable(rules, bucket).length > 0;
   const lifecycle = isNeeded ? textOfConfiguration(configuration ?? { rules: [] }) : null;
   return changedRules(rules, bucket, { lifecycle });
+}
+
+/** Only a lifecycle makes rules for expired delete markers, so it replaces them all. */
+function markerChanges(
+  all: readonly FolderRules[],
+  bucket: string,
+  configuration: LifecycleConfiguration | undefined,
+): readonly (readonly [folder: string, change: RulesChange])[] {
+  const before = all.filter(({ folder, expiresLoneMarkers }) => expiresLoneMarkers && folder.startsWith(bucket));
+  const after = (configuration?.rules ?? []).flatMap(({ asks, told }) =>
+    String(told.Expiration?.ExpiredObjectDeleteMarker).trim() === "true" ? (asks ?? []) : [],
+  );
+  return [
+    ...before.map(({ folder }) => [folder, { expiresLoneMarkers: null }] as const),
+    ...after.map(({ folder }) => [folder, { expiresLoneMarkers: true }] as const),
+  ];
 }
 
 /** `changedRules` for many folders, with one sort for all of them. */
@@ -54,15 +65,6 @@ function withChanges(
     .map(([folder, rules]) => ({ bytes: Buffer.from(folder), rules }))
     .sort((one, other) => Buffer.compare(one.bytes, other.bytes))
     .flatMap(({ rules }) => rules);
-}
-
-/** All rules of a client, once the bucket is gone. What was in it can be had back for as long as others than S3 have said. */
-export function withoutBucket(all: readonly FolderRules[], bucket: string): readonly FolderRules[] {
-  return withConfiguration(all, bucket, undefined).flatMap((each) => {
-    const { folder, keepFormerMs } = each;
-    if (!folder.startsWith(bucket)) return each;
-    return keepFormerMs === undefined || keepsOnlyVersions(each) ? [] : { folder, keepFormerMs };
-  });
 }
 
 /** Without exceptions to rules that are gone: S3 would tell them now, and nobody has put them. */

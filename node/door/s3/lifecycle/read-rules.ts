@@ -75,7 +75,8 @@ function askedBy(rule: RuleElement, bucket: string, settings: S3Settings): Folde
   const later = laterIn(rule, settings);
   if (actions.every((action) => rule[action] === undefined))
     throw new S3Error("InvalidRequest", "At least one action needs to be specified in a rule");
-  // Delete markers go with the versions that they follow from.
+  if (!/^(?:true|false)$/.test(expiration?.ExpiredObjectDeleteMarker?.trim() ?? "false"))
+    throw malformed("ExpiredObjectDeleteMarker is true or false");
   const isForMarkers = expiration?.Days === undefined && expiration?.ExpiredObjectDeleteMarker !== undefined;
   const folder = bucket + prefixIn(rule);
   // A prefix is only the start of names: `tmp/.` is no name, but `tmp/.cache` is.

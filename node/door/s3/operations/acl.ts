@@ -1,10 +1,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { matchesPattern } from "../../../base/one-star.ts";
+import { hasAcls } from "../../../catalog/visibility.ts";
 import { forbidden } from "../../../depot/allowed.ts";
 import { sendNothing, sendXml } from "../answer.ts";
+import { settingsOf } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
-import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object-facts.ts";
 import { changeAsked, recordAsked } from "../object-version.ts";
 import { changePublication, publicationOf, publishOnce, requireUnblocked } from "../public/bucket-publication.ts";
@@ -41,7 +43,7 @@ interface Granted {
 
 /** GetBucketAcl and GetObjectAcl */
 export async function getAcl(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const isPublic = await isSubjectPublic(options, exchange);
+  const isPublic = (await isSubjectPublic(options, exchange)) && hasAcls(settingsOf(options, exchange));
   const owner = ownerOf(exchange.grant);
   const Grant = [
     ...(isPublic ? [{ [granteeOf("Group")]: { URI: everyone }, Permission: "READ" }] : []),
@@ -57,8 +59,8 @@ function granteeOf(kind: "CanonicalUser" | "Group"): string {
 
 async function isSubjectPublic(options: S3Options, exchange: S3Exchange): Promise<boolean> {
   await requireBucket(options, exchange);
-  if (exchange.key === "") return (await publicationOf(options, exchange))?.isListedByAcl === true;
-  return (await recordAsked(options, exchange)).attributes?.isPublic === true;
+  if (exchange.key === "") return publicationOf(options, exchange)?.isListedByAcl === true;
+  return options.depot.publications.hasPublicAcl(await recordAsked(options, exchange));
 }
 
 /** PutBucketAcl, by which everyone may list the bucket, and PutObjectAcl, by which everyone may read the object. */
@@ -73,14 +75,15 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
     await allowPublic(options, exchange, headers);
     const isPublic = headers["x-amz-acl"] === "public-read";
     const changed = isPublic === wasPublic ? undefined : await changeAsked(options, exchange, { isPublic });
+    // Only level 3 does that.
     if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
       throw new S3Error("NotImplemented", "everyone reads only what an object is now: a former version stays private");
   }
   sendNothing(exchange, 200);
 }
 
-export async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Acl): Promise<void> {
-  if (acl === "public-read") requireUnblocked(options, exchange, "BlockPublicAcls");
+async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Acl): Promise<void> {
+  if (acl === "public-read") requirePublicAcls(options, exchange);
   await publishOnce(options, exchange, { isListedByAcl: acl === "public-read" ? true : null });
 }
 
@@ -99,8 +102,11 @@ export async function allowPublic(
   for (const field of Object.keys(headers)) if (field.startsWith("x-amz-grant-")) delete headers[field];
   delete headers["x-amz-acl"];
   if (acl !== "public-read") return;
-  requireUnblocked(options, of, "BlockPublicAcls");
-  const { readsMarked = false, reads = [] } = (await publicationOf(options, of)) ?? {};
+  // A publication would create the bucket, and would outlast a request that is refused for its key.
+  await requireBucket(options, of);
+  fileNameOf(of);
+  requirePublicAcls(options, of);
+  const { readsMarked = false, reads = [] } = publicationOf(options, of) ?? {};
   // Programs say it of each object, also where their key may not publish, and need not.
   if (!grant.isWhole && reads.some((pattern) => matchesPattern(pattern, key))) return;
   if (!grant.isWhole) throw forbidden("not make files public: publish the folder with the client's own secret");
@@ -114,7 +120,14 @@ function refuseBlocked(
   of: Parameters<typeof requireUnblocked>[1],
   { "x-amz-acl": canned }: IncomingHttpHeaders,
 ): void {
-  if (/^(?:public|authenticated)-/.test(String(canned))) requireUnblocked(options, of, "BlockPublicAcls");
+  if (/^(?:public|authenticated)-/.test(String(canned))) requirePublicAcls(options, of);
+}
+
+/** @throws {S3Error} `AccessControlListNotSupported`, `AccessDenied` */
+function requirePublicAcls(options: S3Options, of: Parameters<typeof requireUnblocked>[1]): void {
+  if (!hasAcls(settingsOf(options, of)))
+    throw new S3Error("AccessControlListNotSupported", "The bucket does not allow ACLs: it has BucketOwnerEnforced");
+  requireUnblocked(options, of, "BlockPublicAcls");
 }
 
 /** What the header fields say; undefined: nothing. @throws {S3Error} as `aclOf`, `InvalidArgument` */

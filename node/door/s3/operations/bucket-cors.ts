@@ -1,14 +1,14 @@
 import { z } from "zod";
 import { matchesPattern } from "../../../base/one-star.ts";
+import type { BucketSettings } from "../../../catalog/folders/folder.ts";
 import { varyBy } from "../../reply.ts";
 import { sendNothing, sendXml } from "../answer.ts";
+import { changeSettings, readSettings, removeSetting, settingsOf } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
 import { readDocument } from "../read-document.ts";
 import { mayChangeBucket } from "../rights.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
-import { markedWith, readMark } from "./bucket-mark.ts";
-import { changeSetting, settingIn } from "./kept-setting.ts";
 
 /** What pages of some origins may ask of a bucket; each element by its name in S3's XML. */
 type Rule = Parsed<typeof ruleShape>;
@@ -16,8 +16,6 @@ type Rule = Parsed<typeof ruleShape>;
 const elements = ["ID", "AllowedMethod", "AllowedOrigin", "AllowedHeader", "ExposeHeader", "MaxAgeSeconds"] as const;
 const methods = ["GET", "PUT", "HEAD", "POST", "DELETE"];
 const rulesSchema = z.array(z.partialRecord(z.enum(elements), z.array(z.string())));
-/** Among the metadata of the file that marks the bucket. */
-const field = "cors-rules";
 const maxLength = 2048;
 /** S3's limit. */
 const maxRules = 100;
@@ -34,7 +32,7 @@ const corsDocument = documentShape("CORSConfiguration", { CORSRule: list(ruleSha
 
 /** GetBucketCors */
 export async function getBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const rules = rulesIn(await markedWith(options, exchange));
+  const rules = rulesIn(await readSettings(options, exchange));
   if (rules !== undefined) return sendXml(exchange, "CORSConfiguration", { CORSRule: rules });
   const { bucket: BucketName } = exchange;
   throw new S3Error("NoSuchCORSConfiguration", "The CORS configuration does not exist", { BucketName });
@@ -48,14 +46,13 @@ export async function putBucketCors(options: S3Options, exchange: S3Exchange): P
   const json = JSON.stringify(rules);
   if (json.length > maxLength)
     throw new S3Error("InvalidRequest", `CORS rules may have ${maxLength} characters in all`);
-  await changeSetting(options, exchange, field, json);
+  await changeSettings(options, exchange, { cors: json });
   sendNothing(exchange, 200);
 }
 
 /** DeleteBucketCors */
 export async function deleteBucketCors(options: S3Options, exchange: S3Exchange): Promise<void> {
-  if (rulesIn(await markedWith(options, exchange)) !== undefined)
-    await changeSetting(options, exchange, field, undefined);
+  await removeSetting(options, exchange, "cors");
   sendNothing(exchange, 204);
 }
 
@@ -77,11 +74,19 @@ function ruleIn(element: Rule): Rule {
   return rule;
 }
 
-function rulesIn(mark: Awaited<ReturnType<typeof readMark>>): readonly Rule[] | undefined {
-  // A mark is a file, so its rules need not have passed `ruleIn`. Without a value, a rule allows less.
-  return settingIn(mark, field, rulesSchema)?.map((rule) =>
+function rulesIn({ cors }: BucketSettings): readonly Rule[] | undefined {
+  // Rules from a marker file of level 3 need not have passed `ruleIn`. Without a value, a rule allows less.
+  return parsedRules(cors)?.map((rule) =>
     Object.fromEntries(Object.entries(rule).map(([name, texts]) => [name, texts.filter(fitsHeader)])),
   );
+}
+
+function parsedRules(json: string | undefined): z.infer<typeof rulesSchema> | undefined {
+  try {
+    return json === undefined ? undefined : rulesSchema.safeParse(JSON.parse(json)).data;
+  } catch {
+    return undefined;
+  }
 }
 
 function fitsHeader(value: string): boolean {
@@ -92,27 +97,27 @@ function fitsHeader(value: string): boolean {
  * Tells a browser whether a page of another origin may read the answer, where the bucket has rules; else each may. What comes before a signature
  * (a preflight, a refusal) goes by no rules: buckets belong to clients, and whose is meant is not known yet.
  */
-export async function applyRules(options: S3Options, exchange: S3Exchange): Promise<void> {
+export function applyRules(options: S3Options, exchange: S3Exchange): void {
   const { request, response } = exchange;
   if (request.headers.origin === undefined) return;
-  const rules = await rulesOf(options, exchange);
+  const rules = rulesIn(settingsOf(options, exchange));
   if (rules === undefined) return;
   varyBy(response, "Origin");
   response.removeHeader("Access-Control-Expose-Headers");
   const rule = rules.find((each) => isFor(each, exchange));
-  if (rule === undefined) return response.removeHeader("Access-Control-Allow-Origin");
-  for (const [name, value] of Object.entries(allowedBy(rule, exchange))) response.setHeader(name, value);
+  if (rule === undefined) response.removeHeader("Access-Control-Allow-Origin");
+  else for (const [name, value] of Object.entries(allowedBy(rule, exchange))) response.setHeader(name, value);
 }
 
 /**
  * The answer to what a browser asks before a page reads a public bucket; undefined: the bucket has no rules.
  * @throws {S3Error} `AccessDenied` where they do not allow it
  */
-export async function preflightByRules(
+export function preflightByRules(
   options: S3Options,
   exchange: S3Exchange,
-): Promise<Readonly<Record<string, string>> | undefined> {
-  const rules = await rulesOf(options, exchange);
+): Readonly<Record<string, string>> | undefined {
+  const rules = rulesIn(settingsOf(options, exchange));
   if (rules === undefined) return undefined;
   const { request, response } = exchange;
   const fields = String(request.headers["access-control-request-headers"] ?? "");
@@ -134,12 +139,6 @@ export async function preflightByRules(
     ...(fields !== "" && { "Access-Control-Allow-Headers": fields }),
     ...(maxAge !== undefined && { "Access-Control-Max-Age": maxAge }),
   };
-}
-
-async function rulesOf(options: S3Options, exchange: S3Exchange): Promise<readonly Rule[] | undefined> {
-  // A key for a folder of the bucket does not reach what marks the bucket.
-  const grant = exchange.grant.ofClient();
-  return exchange.bucket === "" ? undefined : rulesIn(await readMark(options, { ...exchange, grant }));
 }
 
 function isFor({ AllowedMethod, AllowedOrigin }: Rule, { request }: S3Exchange): boolean {

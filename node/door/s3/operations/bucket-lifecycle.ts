@@ -1,5 +1,4 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import { isDeepStrictEqual } from "node:util";
 import { agesFrom } from "../../../catalog/file-changes.ts";
 import { dueAt } from "../../../catalog/rule-work.ts";
 import type { FolderRules } from "../../../catalog/rules.ts";
@@ -10,11 +9,10 @@ import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } 
 import { setOnce } from "../invocation.ts";
 import { configurationIn, configurationOf, type LifecycleConfiguration } from "../lifecycle/configuration.ts";
 import { lifecycleDocument } from "../lifecycle/document.ts";
-import { toldRules, withConfiguration, withoutBucket } from "../lifecycle/folder-rules.ts";
+import { toldRules, withConfiguration } from "../lifecycle/folder-rules.ts";
 import { readRules } from "../lifecycle/read-rules.ts";
 import { readDocument } from "../read-document.ts";
 import { mayChangeRules } from "../rights.ts";
-import { changeMark } from "./bucket-mark.ts";
 
 /** Terraform waits until it reads what it has sent. */
 const sizeField = "x-amz-transition-default-minimum-object-size";
@@ -23,7 +21,7 @@ const sizeField = "x-amz-transition-default-minimum-object-size";
 export async function getLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
-  const all = bucket === wholeDepot ? [] : await options.depot.rules.list(grant);
+  const all = bucket === wholeDepot ? [] : await options.depot.rules.list(grant, prefixOf(bucket));
   const Rule = toldRules(all, prefixOf(bucket));
   if (Rule.length === 0)
     throw new S3Error("NoSuchLifecycleConfiguration", "The lifecycle configuration does not exist", {
@@ -42,8 +40,6 @@ export async function putLifecycle(options: S3Options, exchange: S3Exchange): Pr
     ...(typeof leastSize === "string" && { leastSize }),
   };
   await changeLifecycle(options, exchange, configuration);
-  // The bucket stays when all its objects have ended.
-  await changeMark(options, exchange, {});
   sendNothing(exchange, 200, sizeFields(configuration));
 }
 
@@ -52,14 +48,6 @@ export async function deleteLifecycle(options: S3Options, exchange: S3Exchange):
   await requireOwnLifecycle(options, exchange);
   await changeLifecycle(options, exchange, undefined);
   sendNothing(exchange, 204);
-}
-
-/** With a bucket go the rules of its folders: another of its name begins without. @throws {DepositoError} `forbidden` */
-export async function endRules({ depot }: S3Options, exchange: S3Exchange): Promise<void> {
-  const { grant, bucket } = exchange;
-  const change = (all: readonly FolderRules[]) => withoutBucket(all, prefixOf(bucket));
-  const all = await depot.rules.list(grant.ofClient());
-  if (!isDeepStrictEqual(change(all), all)) await depot.rules.replace(grant, change, setOnce(exchange, "gone"));
 }
 
 async function requireOwnLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -75,7 +63,7 @@ async function changeLifecycle(
 ): Promise<void> {
   const { grant, bucket } = exchange;
   const change = (all: readonly FolderRules[]) => withConfiguration(all, prefixOf(bucket), configuration);
-  await depot.rules.replace(grant, change, setOnce(exchange, configuration));
+  await depot.rules.replace(grant, prefixOf(bucket), change, setOnce(exchange, configuration));
 }
 
 function sizeFields(configuration: LifecycleConfiguration | undefined): OutgoingHttpHeaders {

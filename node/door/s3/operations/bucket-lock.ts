@@ -7,7 +7,7 @@ import { readDocument } from "../read-document.ts";
 import { mayChangeRules } from "../rights.ts";
 import type { XmlFields } from "../xml.ts";
 import { documentShape, group, type Parsed, text, unsupported } from "../xml-shape.ts";
-import { switchVersions } from "./versioning.ts";
+import { changeVersioning } from "./versioning.ts";
 
 const dayMs = 86_400_000;
 /** The mean one, which no number of days comes to: so each is told as it was said. */
@@ -49,13 +49,11 @@ export async function putBucketLock(options: S3Options, exchange: S3Exchange): P
   const document = await readDocument(options, exchange, lockDocument, mayChangeRules);
   if (document.ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
   const retention = retentionIn(document);
-  await requireBucket(options, exchange);
-  if (lockRules(options, exchange).s3Versions !== "enabled")
+  if (!(await changeVersioning(options, exchange, { hasLocks: true, retention: retention ?? null })))
     throw new S3Error(
       "InvalidBucketState",
       "Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration",
     );
-  await switchVersions(options, exchange, { hasLocks: true, retention: retention ?? null });
   sendNothing(exchange, 200);
 }
 

@@ -1,5 +1,5 @@
 import { maxAttributeLength } from "../../../catalog/limits.ts";
-import type { Publication } from "../../../catalog/publications.ts";
+import type { PublicTerms } from "../../../catalog/publications.ts";
 import { send } from "../../reply.ts";
 import { requestIdField, sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
@@ -13,7 +13,7 @@ import { mayPublish } from "../rights.ts";
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { bucket } = exchange;
-  const publication = await publicationOf(options, exchange);
+  const publication = publicationOf(options, exchange);
   if (publication === undefined || !hasPolicy(publication))
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
   const headers = { "Content-Type": "application/json", ...requestIdField(exchange) };
@@ -33,7 +33,7 @@ export async function putBucketPolicy(options: S3Options, exchange: S3Exchange):
 /** DeleteBucketPolicy */
 export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  if (hasPolicy(await publicationOf(options, exchange)))
+  if (hasPolicy(publicationOf(options, exchange)))
     await publishOnce(options, exchange, { reads: null, lists: null, policy: null });
   sendNothing(exchange, 204);
 }
@@ -41,10 +41,10 @@ export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchang
 /** GetBucketPolicyStatus: whether anyone else than the client may do anything. */
 export async function getPolicyStatus(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const publication = await publicationOf(options, exchange);
+  const publication = publicationOf(options, exchange);
   sendXml(exchange, "PolicyStatus", { IsPublic: hasPolicy(publication) || publication?.isListedByAcl === true });
 }
 
-function hasPolicy({ reads, lists }: Partial<Publication> = {}): boolean {
+function hasPolicy({ reads, lists }: Partial<PublicTerms> = {}): boolean {
   return reads !== undefined || lists !== undefined;
 }

@@ -18,7 +18,7 @@ const websiteDocument = documentShape("WebsiteConfiguration", {
 /** GetBucketWebsite */
 export async function getWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const { indexPage, errorPage } = (await publicationOf(options, exchange)) ?? {};
+  const { indexPage, errorPage } = publicationOf(options, exchange) ?? {};
   if (indexPage === undefined)
     throw new S3Error("NoSuchWebsiteConfiguration", "The specified bucket does not have a website configuration", {
       BucketName: exchange.bucket,

@@ -1,19 +1,14 @@
-import { hasCode } from "../../../base/errors.ts";
-import { parseFileName } from "../../../catalog/names.ts";
-import type { FileRecord } from "../../../catalog/types.ts";
+import type { WallMs } from "../../../catalog/types.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import type { Depot } from "../../../depot/types.ts";
 import { sendNothing, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
-import { askedOnce } from "../invocation.ts";
+import { setOnce } from "../invocation.ts";
 import { clientUploads, readUploads, removeUpload } from "../multipart/unfinished.ts";
 import { ownerOf } from "../object-facts.ts";
 import { numberIn, readToken, writeToken } from "../page-query.ts";
-import { publicationOf, publishOnce } from "../public/bucket-publication.ts";
 import type { XmlFields } from "../xml.ts";
-import { endRules } from "./bucket-lifecycle.ts";
-import { hasVersions } from "./versioning.ts";
 
 const region = "us-east-1";
 const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
@@ -61,17 +56,20 @@ async function* bucketsAfter(
     for (const folder of page.prefixes) {
       const Name = folder.slice(0, -1);
       const isBucket = bucketName.test(Name) && Name !== wholeDepot;
-      const first = isBucket ? await firstOf(depot, grant, folder) : undefined;
-      if (first !== undefined) yield { Name, CreationDate: timeOf(first.createdAt) };
+      const createdAt = isBucket ? await creationOf(depot, grant, folder) : undefined;
+      if (createdAt !== undefined) yield { Name, CreationDate: timeOf(createdAt) };
     }
     after = page.next;
     isLast = after === undefined;
   }
 }
 
-async function firstOf(depot: Depot, grant: Grant, prefix: string): Promise<FileRecord | undefined> {
+/** A bucket that S3 has not created is as old as its first file, or else as its client. Undefined: it is gone. */
+async function creationOf(depot: Depot, grant: Grant, prefix: string): Promise<WallMs | undefined> {
+  const { createdAt } = depot.buckets.row(grant, prefix) ?? {};
+  if (createdAt !== undefined) return createdAt;
   const { records } = await depot.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
-  return records[0];
+  return records[0]?.createdAt ?? (depot.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
 }
 
 function timeOf(ms: number): string {
@@ -84,36 +82,18 @@ export async function headBucket(options: S3Options, exchange: S3Exchange): Prom
   sendNothing(exchange, 200, { "x-amz-bucket-region": region });
 }
 
-/** DeleteBucket, which must be empty. At the other door a file may have been put in the place of its mark. */
+/** DeleteBucket, which must be empty. */
 export async function deleteBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { bucket, grant } = exchange;
   await requireBucket(options, exchange);
-  const marker = prefixOf(bucket);
-  // It may not see all that is in the bucket.
-  if (!grant.reaches(marker) || !grant.may("write"))
-    throw new S3Error("AccessDenied", `this key may only ${grant.key?.can} files in ${grant.folder || "buckets"}`);
-  const { records } = await options.depot.list({
-    grant,
-    prefix: marker,
-    delimiter: undefined,
-    after: undefined,
-    limit: 2,
-  });
-  const isEmpty = records.every(({ name, blob }) => name === marker && blob.sizeBytes === 0);
-  if (bucket === wholeDepot || !isEmpty || (await hasVersions(options, exchange)))
-    throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", { BucketName: bucket });
-  await endRules(options, exchange);
-  // Else nobody would find what they take.
   const uploads = clientUploads(options, exchange);
-  for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
-  try {
-    const name = parseFileName(marker);
-    const terms = { ifMatch: undefined, ifNoneMatch: undefined, ...askedOnce(exchange, { name, verb: "remove" }) };
-    await options.depot.remove(name, terms);
-  } catch (error) {
-    if (!hasCode(error, "file-not-found")) throw error;
-  }
-  if ((await publicationOf(options, exchange)) !== undefined) await publishOnce(options, exchange, { name: null });
+  // Nobody would find them afterwards, and they take space.
+  const whenEmpty = async () => {
+    for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
+  };
+  const asked = { ...setOnce(exchange, "deletion"), whenEmpty };
+  if (bucket === wholeDepot || !(await options.depot.buckets.remove(grant, prefixOf(bucket), asked)))
+    throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", { BucketName: bucket });
   sendNothing(exchange, 204);
 }
 

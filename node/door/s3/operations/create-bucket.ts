@@ -1,19 +1,21 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { isDeepStrictEqual } from "node:util";
-import { parsePublicName } from "../../../catalog/publications.ts";
+import type { Ownership } from "../../../catalog/folders/folder.ts";
+import { type PublicName, parsePublicName } from "../../../catalog/publications.ts";
+import { hasAcls } from "../../../catalog/visibility.ts";
+import { type NewBucket, requireCreation } from "../../../depot/folders/buckets.ts";
 import { sendNothing } from "../answer.ts";
+import { settingsOf } from "../bucket-settings.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
-import { bucketExists, type S3Exchange, type S3Options } from "../exchange.ts";
+import { bucketExists, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { isLaterAttempt, setOnce } from "../invocation.ts";
 import { lockRules } from "../object-lock.ts";
 import { publicationOf } from "../public/bucket-publication.ts";
 import { hasBody, readDocument } from "../read-document.ts";
-import { mayChangeRules, mayChangeSomething, mayPublish } from "../rights.ts";
 import { documentShape, text, unsupported } from "../xml-shape.ts";
-import { type Acl, aclIn, changeBucketAcl } from "./acl.ts";
-import { createMark, isRetryOfCreation, readMark } from "./bucket-mark.ts";
-import { ownershipMetadata } from "./kept-setting.ts";
+import { type Acl, aclIn } from "./acl.ts";
+import { ownershipIn } from "./kept-setting.ts";
 import { type Tags, tagSet, tagsOf } from "./tagging.ts";
-import { switchVersions } from "./versioning.ts";
 
 const directoryBucket = unsupported("there are no directory buckets; create an ordinary one");
 const configuration = documentShape("CreateBucketConfiguration", {
@@ -28,7 +30,7 @@ const configuration = documentShape("CreateBucketConfiguration", {
 interface Settings {
   readonly acl: Acl | undefined;
   readonly hasLocks: boolean;
-  readonly metadata: Readonly<Record<string, string>> | undefined;
+  readonly ownership: Ownership | undefined;
   readonly tags: Tags | undefined;
 }
 
@@ -37,12 +39,17 @@ interface Settings {
  * their objects. The answer is then 200 if the bucket has the requested settings, and otherwise 409, which those programs accept too.
  */
 export async function createBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { bucket } = exchange;
-  if (parsePublicName(bucket) === undefined) throw invalidBucketName(bucket);
-  const isNew = !(await bucketExists(options, exchange)) || (await isRetryOfCreation(options, exchange));
-  const settings = await readSettings(options, exchange, isNew);
-  const isCreated = isNew && (await create(options, exchange, settings));
-  const other = isCreated ? undefined : await differingSetting(options, exchange, settings);
+  const { bucket, grant } = exchange;
+  const { buckets } = options.depot;
+  const name = parsePublicName(bucket);
+  if (name === undefined) throw invalidBucketName(bucket);
+  const asked = setOnce(exchange, "creation");
+  const isRetry = isLaterAttempt(exchange) && buckets.wasCreated(asked);
+  const isNew = isRetry || !(await bucketExists(options, exchange));
+  const settings = await readRequest(options, exchange, isNew ? name : undefined);
+  if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), asked);
+  // Another request may have created it first.
+  const other = isRetry ? undefined : differingSetting(options, exchange, settings);
   if (other !== undefined)
     throw new S3Error(
       "BucketAlreadyOwnedByYou",
@@ -52,21 +59,32 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   sendNothing(exchange, 200, { Location: `/${bucket}` });
 }
 
-async function readSettings(options: S3Options, exchange: S3Exchange, isNew: boolean): Promise<Settings> {
-  const { request, grant } = exchange;
+/** `newName`: undefined where the bucket exists. */
+async function readRequest(
+  options: S3Options,
+  exchange: S3Exchange,
+  newName: PublicName | undefined,
+): Promise<Settings> {
+  const { request, grant, bucket } = exchange;
   const { headers } = request;
-  const [acl, hasLocks, metadata] = [aclIn(headers, grant), wantsLocks(headers), ownershipMetadata(headers)];
-  // All rights first, so that a refusal leaves no bucket without its settings.
+  const inHeaders = { acl: aclIn(headers, grant), hasLocks: wantsLocks(headers), ownership: ownershipIn(headers) };
+  if (inHeaders.acl === "public-read" && !hasAcls(inHeaders))
+    throw new S3Error("InvalidBucketAclWithObjectOwnership", "A bucket with BucketOwnerEnforced cannot have an ACL");
   const requireRights = () => {
-    if (!isNew) return;
-    mayChangeSomething(exchange);
-    if (hasLocks) mayChangeRules(exchange);
-    if (acl === "public-read") mayPublish(exchange);
+    if (newName !== undefined)
+      requireCreation(grant, prefixOf(bucket), newBucket(newName, { ...inHeaders, tags: undefined }));
   };
   // The bytes of an object whose key is empty come here, too, and must not seem to be kept.
   const { Tags } = hasBody(request) ? await readDocument(options, exchange, configuration, requireRights) : {};
-  requireRights();
-  return { acl, hasLocks, metadata, tags: Tags?.Tag && tagsOf(Tags, "bucket") };
+  return { ...inHeaders, tags: Tags?.Tag && tagsOf(Tags, "bucket") };
+}
+
+function newBucket(name: PublicName, { acl, hasLocks, ownership, tags }: Settings): NewBucket {
+  return {
+    ...((ownership ?? tags) && { settings: { ...(ownership && { ownership }), ...(tags && { tags }) } }),
+    ...(hasLocks && { hasLocks }),
+    ...(acl === "public-read" && { listedAs: name }),
+  };
 }
 
 function wantsLocks({ "x-amz-bucket-object-lock-enabled": header = "false" }: IncomingHttpHeaders): boolean {
@@ -75,26 +93,16 @@ function wantsLocks({ "x-amz-bucket-object-lock-enabled": header = "false" }: In
   throw new S3Error("InvalidArgument", "x-amz-bucket-object-lock-enabled must be true or false");
 }
 
-/** False: another request created the bucket meanwhile. */
-async function create(options: S3Options, exchange: S3Exchange, settings: Settings): Promise<boolean> {
-  const { acl, hasLocks, metadata, tags } = settings;
-  if (!(await createMark(options, exchange, { ...(metadata && { metadata }), ...(tags && { tags }) }))) return false;
-  if (hasLocks) await switchVersions(options, exchange, { s3Versions: "enabled", hasLocks });
-  if (acl !== undefined) await changeBucketAcl(options, exchange, acl);
-  return true;
-}
-
 /** The operation that sets what the existing bucket lacks; undefined if it has all requested settings. */
-async function differingSetting(
+function differingSetting(
   options: S3Options,
   exchange: S3Exchange,
-  { acl, hasLocks, metadata = {}, tags }: Settings,
-): Promise<string | undefined> {
+  { acl, hasLocks, ownership, tags }: Settings,
+): string | undefined {
   if (hasLocks && lockRules(options, exchange).hasLocks !== true) return "PutObjectLockConfiguration";
-  const isListed = (await publicationOf(options, exchange))?.isListedByAcl === true;
+  const isListed = publicationOf(options, exchange)?.isListedByAcl === true;
   if (acl !== undefined && isListed !== (acl === "public-read")) return "PutBucketAcl";
-  const mark = await readMark(options, exchange);
-  if (Object.entries(metadata).some(([name, value]) => mark.metadata?.[name] !== value))
-    return "PutBucketOwnershipControls";
-  return tags === undefined || isDeepStrictEqual(tags, { ...mark.tags }) ? undefined : "PutBucketTagging";
+  const existing = settingsOf(options, exchange);
+  if (ownership !== undefined && ownership !== existing.ownership) return "PutBucketOwnershipControls";
+  return tags === undefined || isDeepStrictEqual(tags, { ...existing.tags }) ? undefined : "PutBucketTagging";
 }

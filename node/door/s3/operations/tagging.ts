@@ -1,13 +1,13 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { sendNothing, sendXml } from "../answer.ts";
 import { checkTags } from "../attributes.ts";
+import { changeSettings, readSettings, removeSetting } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { changeAsked, recordAsked, versionIdFields } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
 import { mayChangeBucket, mayChangeObject } from "../rights.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
-import { changeMark, markedWith } from "./bucket-mark.ts";
 
 export type Tags = Readonly<Record<string, string>>;
 
@@ -50,7 +50,7 @@ export async function deleteTagging(options: S3Options, exchange: S3Exchange): P
 
 /** GetBucketTagging */
 export async function getBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { tags = {} } = await markedWith(options, exchange);
+  const { tags = {} } = await readSettings(options, exchange);
   if (Object.keys(tags).length > 0) return sendTags(exchange, tags);
   throw new S3Error("NoSuchTagSet", "The TagSet does not exist", { BucketName: exchange.bucket });
 }
@@ -58,15 +58,15 @@ export async function getBucketTagging(options: S3Options, exchange: S3Exchange)
 /** PutBucketTagging */
 export async function putBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { TagSet } = await readDocument(options, exchange, taggingDocument, mayChangeBucket);
-  await changeMark(options, exchange, { tags: tagsOf(TagSet, "bucket") });
+  const tags = tagsOf(TagSet, "bucket");
+  await changeSettings(options, exchange, { tags: Object.keys(tags).length > 0 ? tags : null });
   // Not 204: MinIO's library for JavaScript accepts nothing else.
   sendNothing(exchange, 200);
 }
 
 /** DeleteBucketTagging */
 export async function deleteBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { tags = {} } = await markedWith(options, exchange);
-  if (Object.keys(tags).length > 0) await changeMark(options, exchange, { tags: {} });
+  await removeSetting(options, exchange, "tags");
   sendNothing(exchange, 204);
 }
 

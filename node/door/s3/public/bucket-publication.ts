@@ -1,7 +1,8 @@
-import { type Publication, type PublicationChange, parsePublicName } from "../../../catalog/publications.ts";
+import type { PublicBlock } from "../../../catalog/folders/folder.ts";
+import { type PublicationChange, type PublicTerms, parsePublicName } from "../../../catalog/publications.ts";
 import type { AskedSetting } from "../../../depot/order-once.ts";
-import type { PublicBlock } from "../../../depot/public-access.ts";
 import { clientOf } from "../../asked.ts";
+import { settingsOf } from "../bucket-settings.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
 import { prefixOf, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
 import { setOnce } from "../invocation.ts";
@@ -9,12 +10,11 @@ import { setOnce } from "../invocation.ts";
 type OfBucket = Pick<S3Exchange, "grant" | "bucket" | "response">;
 
 /** What everyone may do in a bucket; undefined: nothing. */
-export async function publicationOf(
+export function publicationOf(
   { depot }: S3Options,
   { grant, bucket }: Pick<OfBucket, "grant" | "bucket">,
-): Promise<Publication | undefined> {
-  const all = await depot.publications.list(grant.ofClient());
-  return all.find(({ folder }) => folder === prefixOf(bucket));
+): PublicTerms | undefined {
+  return depot.buckets.row(grant, prefixOf(bucket))?.publication;
 }
 
 /** Changes that. A bucket becomes public by its own name, where it has no other. @throws {DepositoError} `forbidden`, `name-taken` */
@@ -25,7 +25,7 @@ export async function changePublication(
   asked: AskedSetting = clientOf(of.response),
 ): Promise<void> {
   const { grant, bucket } = of;
-  const isPublic = (await publicationOf(options, of)) !== undefined;
+  const isPublic = publicationOf(options, of) !== undefined;
   const isNothing = Object.values(change).every((value) => value === null || value === undefined);
   if (!isPublic && isNothing) return;
   const name = parsePublicName(bucket);
@@ -40,17 +40,8 @@ export function publishOnce(options: S3Options, exchange: S3Exchange, change: Pu
   return changePublication(options, exchange, change, setOnce(exchange, change));
 }
 
-/** Keeps the bucket's blocks with all that is public in it. @throws {DepositoError} `forbidden` */
-export async function keepBlocks({ depot }: S3Options, of: OfBucket, blocks: readonly PublicBlock[]): Promise<void> {
-  const { grant, bucket, response } = of;
-  if (bucket === wholeDepot) return;
-  const change = { blocks: blocks.length > 0 ? blocks : null };
-  for (const { folder } of await depot.publications.list(grant.ofClient()))
-    if (folder.startsWith(prefixOf(bucket))) await depot.publications.set(grant, folder, change, clientOf(response));
-}
-
 /** @throws {S3Error} `AccessDenied`: the bucket's settings forbid to make something public so */
-export function requireUnblocked({ depot }: S3Options, { grant, bucket }: OfBucket, block: PublicBlock): void {
-  if (bucket !== wholeDepot && depot.publications.blocks(grant, prefixOf(bucket)).has(block))
+export function requireUnblocked(options: S3Options, of: OfBucket, block: PublicBlock): void {
+  if (settingsOf(options, of).blocks?.includes(block) === true)
     throw new S3Error("AccessDenied", `Access Denied: the bucket has ${block}`);
 }

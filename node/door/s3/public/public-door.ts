@@ -1,8 +1,8 @@
 import { hasCode } from "../../../base/errors.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { parsePublicName } from "../../../catalog/publications.ts";
+import { isReadable, mayList, type PublicAccess } from "../../../catalog/visibility.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import { isReadable, mayList, type PublicAccess } from "../../../depot/public-access.ts";
 import type { Retrieval } from "../../../depot/types.ts";
 import { AttemptLimit } from "../../attempt-limit.ts";
 import type { ClientAccess } from "../../client-access.ts";
@@ -61,7 +61,7 @@ export class PublicDoor {
     if (access === undefined) throw notPublic();
     requireOwner(request, grant);
     const whole = this.#whole(exchange, { grant, access, query, key });
-    if (request.headers.origin !== undefined) await applyRules(this.#options, whole);
+    if (request.headers.origin !== undefined) applyRules(this.#options, whole);
     const isList = wantsList(query, mayList(access, query.get("prefix") ?? ""));
     const isPage = access.indexPage !== undefined && subresource === "" && !isList;
     if (key === "" && !isPage) return await this.#list(whole, access, lists[`${request.method} ${subresource}`]);
@@ -87,7 +87,7 @@ export class PublicDoor {
     if (grant?.everyone === undefined) return undefined;
     const { everyone: access } = grant;
     const query = s3ParametersIn(exchange.target.query);
-    return await preflightByRules(this.#options, this.#whole(exchange, { grant, access, query, key: address.key }));
+    return preflightByRules(this.#options, this.#whole(exchange, { grant, access, query, key: address.key }));
   }
 
   #whole(

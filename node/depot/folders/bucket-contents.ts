@@ -1,0 +1,22 @@
+import type { Grant } from "../grant.ts";
+import { listS3Versions, type VersionsCursor, type VersionsPage } from "../history/s3-list.ts";
+import { list } from "../list.ts";
+import type { FolderOptions } from "./options.ts";
+
+/** Whether S3 lists no object, version or delete marker in the bucket. The undo history and an empty marker file do not count. */
+export async function isEmpty(
+  { replication: { catalog }, turns }: FolderOptions,
+  grant: Grant,
+  bucket: string,
+): Promise<boolean> {
+  const scope = { grant, prefix: bucket, delimiter: undefined };
+  const { records } = await list(catalog, turns, { ...scope, after: undefined, limit: 2 });
+  if (records.some(({ name, blob }) => name !== bucket || blob.sizeBytes > 0)) return false;
+  let after: VersionsCursor | undefined = { name: bucket };
+  while (after !== undefined) {
+    const page: VersionsPage = await listS3Versions({ catalog, turns }, { ...scope, after, limit: 1 });
+    if (page.lines.length > 0) return false;
+    after = page.next;
+  }
+  return true;
+}

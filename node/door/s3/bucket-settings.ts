@@ -1,0 +1,44 @@
+/** The settings in a bucket's row, for the operations that read and change them. */
+import type { BucketChange, BucketSettings } from "../../catalog/folders/folder.ts";
+import { S3Error } from "./errors.ts";
+import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "./exchange.ts";
+import { setOnce } from "./invocation.ts";
+
+/** Those that apply to a request, whichever key has signed it. The bucket need not exist. */
+export function settingsOf(
+  { depot }: S3Options,
+  { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">,
+): BucketSettings {
+  return bucket === wholeDepot ? {} : depot.buckets.settings(grant, prefixOf(bucket));
+}
+
+/** For a client to read. A key for a folder in the bucket sees only those that limit what it may do. @throws {S3Error} `NoSuchBucket` */
+export async function readSettings(options: S3Options, exchange: S3Exchange): Promise<BucketSettings> {
+  await requireBucket(options, exchange);
+  const settings = settingsOf(options, exchange);
+  return exchange.grant.reaches(prefixOf(exchange.bucket))
+    ? settings
+    : { ...settings, tags: undefined, cors: undefined };
+}
+
+/** @throws {S3Error} as `requireOwnBucket`; {DepositoError} `forbidden` */
+export async function changeSettings(options: S3Options, exchange: S3Exchange, change: BucketChange): Promise<void> {
+  await requireOwnBucket(options, exchange);
+  await options.depot.buckets.set(exchange.grant, prefixOf(exchange.bucket), change, setOnce(exchange, change));
+}
+
+/** Removing a setting that was never made changes nothing, and needs no right. @throws likewise */
+export async function removeSetting(
+  options: S3Options,
+  exchange: S3Exchange,
+  name: keyof BucketSettings,
+): Promise<void> {
+  if ((await readSettings(options, exchange))[name] !== undefined)
+    await changeSettings(options, exchange, { [name]: null });
+}
+
+/** @throws {S3Error} `NoSuchBucket`; `InvalidRequest`: it is the bucket of all files */
+export async function requireOwnBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
+  if (exchange.bucket === wholeDepot) throw new S3Error("InvalidRequest", `${wholeDepot} has no settings of its own`);
+  await requireBucket(options, exchange);
+}
