@@ -4,7 +4,9 @@ import { storingMembers } from "../catalog/members.ts";
 import { rankNodes } from "../catalog/placement.ts";
 import type { MemberRecord } from "../catalog/types.ts";
 import { fitsInto, roomOf } from "../upkeep/disk/room.ts";
+import type { Grant } from "./grant.ts";
 import type { DepotOptions } from "./options.ts";
+import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
 
 /** The members, ranked for a new replica. */
 export interface ChosenNodes {
@@ -15,6 +17,13 @@ export interface ChosenNodes {
   /** The membership of each of them, because a copy on a later one of the same id does not count. */
   readonly lives: ReadonlyMap<NodeId, LogIndex>;
   readonly liveCount: number;
+  /** Set for a key that must leave a reserve (`undo-reserve.ts`). */
+  readonly limited?: {
+    /** So many nodes could take it otherwise. */
+    readonly takerCount: number;
+    /** What each of the takers has for this key, in their order. */
+    readonly roomBytes: readonly number[];
+  };
 }
 
 /** How good each is for a replica, whatever its zone. */
@@ -54,6 +63,29 @@ export function chooseNodes(
   const liveCount = candidates.filter(({ tier }) => tier < tiers.silent).length;
   const last = holding.filter((node) => node === self || gossip.of(node)?.alive === true);
   return { takers: ranked.filter((node) => takes.has(node)), ranking: [...ranked, ...last], lives, liveCount };
+}
+
+/** The nodes for new bytes that come by this key. */
+export function chooseNodesFor(options: DepotOptions, grant: Grant, blobId: BlobId, sizeBytes: number): ChosenNodes {
+  const { self, gossip, limits, freeBytes } = options;
+  const all = chooseNodes(options, blobId, sizeBytes);
+  const reserveOf = reserveFor(options, grant);
+  if (reserveOf === undefined) return all;
+  const chosen = chooseNodes(options, blobId, sizeBytes, reserveOf);
+  const freeOn = (node: NodeId) => (node === self ? freeBytes() : (gossip.of(node)?.status.freeBytes ?? 0));
+  const roomBytes = chosen.takers.map((node) => roomOf(freeOn(node), limits) - reserveOf(node));
+  return { ...chosen, limited: { takerCount: all.takers.length, roomBytes } };
+}
+
+/**
+ * The most bytes that a file with `count` replicas may have by the key's reserve; undefined if it need leave none. All replicas
+ * count, since those that a deposit does not make are made after it.
+ * @throws {DepositoError} `not-enough-space`
+ */
+export function requireReserve({ takers, limited }: ChosenNodes, count: number): number | undefined {
+  if (limited === undefined) return undefined;
+  if (takers.length < Math.min(count, limited.takerCount)) throw reserveRefusal();
+  return Math.min(...limited.roomBytes.slice(0, count));
 }
 
 /** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` when fewer than `enough` can take a replica now. */

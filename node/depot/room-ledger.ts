@@ -5,7 +5,9 @@ import { taskRange } from "../catalog/keys.ts";
 import { readBlob, taskOfRow } from "../catalog/tables.ts";
 import type { TaskRow } from "../catalog/types.ts";
 import { roomOf } from "../upkeep/disk/room.ts";
+import type { Grant } from "./grant.ts";
 import type { DepotOptions } from "./options.ts";
+import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
 
 const tasksLookedAt = 1024;
 
@@ -14,6 +16,8 @@ export interface PlannedCopies {
   readonly nodes: readonly NodeId[];
   /** The bytes of one copy. */
   readonly sizeBytes: number;
+  /** Who asks for them, if that is a client. */
+  readonly grant?: Grant;
 }
 
 /**
@@ -65,10 +69,15 @@ export class RoomLedger {
   }
 
   /** @throws {DepositoError} `not-enough-space`, with what is wanted and roughly what there is. */
-  require({ nodes, sizeBytes }: PlannedCopies): void {
+  require({ nodes, sizeBytes, grant }: PlannedCopies): void {
     const rooms = nodes.map((node) => ({ node, roomBytes: this.roomBytes(node) ?? sizeBytes }));
     const full = rooms.filter(({ roomBytes }) => roomBytes < sizeBytes);
-    if (full.length === 0) return;
+    if (full.length === 0) {
+      const reserveOf = grant && reserveFor(this.#options, grant);
+      if (reserveOf && rooms.some(({ node, roomBytes }) => roomBytes - reserveOf(node) < sizeBytes))
+        throw reserveRefusal();
+      return;
+    }
     const each = full.map(({ node, roomBytes }) => `${node} has room for ${roughly(roomBytes)}${this.#besides(node)}`);
     throw new DepositoError(
       "not-enough-space",

@@ -22,6 +22,11 @@ export function lackingRoom({ freeBytes, usedBytes }: DiskRoom, limits: Pick<Lim
   return (usedBytes + freeBytes) / 20 - roomOf(freeBytes, limits);
 }
 
+/** A little more than the twentieth, since what is known of a disk is behind the deposits in flight. */
+export function reserveBytes({ freeBytes, usedBytes }: DiskRoom): number {
+  return Math.ceil((usedBytes + freeBytes) * 0.06);
+}
+
 /** Whether an operator should look after it. */
 export function isRoomShort(disk: DiskRoom, limits: Pick<Limits, "minFreeBytes">): boolean {
   return lackingRoom(disk, limits) > 0;

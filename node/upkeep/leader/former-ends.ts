@@ -14,7 +14,8 @@ import { endingRange, endingsAfter, migrationKey, parseEndingKey } from "../../c
 import { hasStoredModel } from "../../catalog/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/locks.ts";
 import { nameBefore } from "../../catalog/names.ts";
-import { type FolderRules, rulesFor } from "../../catalog/rules.ts";
+import { dueAt } from "../../catalog/rule-work.ts";
+import { type FolderRules, type Rules, rulesFor } from "../../catalog/rules.ts";
 import { type Row, readClient, readFileOf, readLevel } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import type { AgeClock } from "../../consensus/agreed-time.ts";
@@ -214,10 +215,15 @@ class Scan {
     const rules = rulesOf(group.catalog, event);
     const isExpired = this.#isExpired(event.at, keptFor(rules, event));
     if (event.type !== "marker" || !isS3Version(event)) return isExpired;
-    if (!isExpired && rules.expiresLoneMarkers !== true) return false;
+    if (!isExpired && !this.#expiresIfLone(event, rules)) return false;
     const isDue = await (isExpired ? isOldest : isLone)(group, event, going);
     this.#isMarkerWaiting ||= !isDue;
     return isDue;
+  }
+
+  /** As at Amazon, a rule that expires files by their age does the same to lone markers. */
+  #expiresIfLone({ at }: HistoryEvent, { expiresLoneMarkers, removeAfterMs = 0 }: Rules): boolean {
+    return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(at, removeAfterMs) - at));
   }
 
   /** What no rule keeps has expired, also where the clock was ahead by which it ended. */
@@ -239,5 +245,8 @@ class Scan {
 function leastKeptMs(all: readonly FolderRules[]): number {
   if (all.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
   const atRoot = rulesFor(all, "").keepUndoMs ?? 0;
-  return all.reduce((least, { keepFormerMs = least }) => Math.min(least, keepFormerMs), atRoot);
+  return all.reduce(
+    (least, { keepFormerMs = least, removeAfterMs }) => Math.min(least, keepFormerMs, removeAfterMs || least),
+    atRoot,
+  );
 }
