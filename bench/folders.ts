@@ -1,5 +1,5 @@
 /**
- * `node bench/folders.ts [--files 10000]`: a folder of small files goes in, comes back, goes in again unchanged, and is deleted: by the
+ * `node bench/folders.ts [--files 10000]`: a folder of small files goes in, comes back, goes in again unchanged, is moved and deleted: by the
  * commands of deposito, by its single requests, and by rclone and `weed filer.copy` where these are installed. Three nodes on
  * this machine keep three synced copies.
  */
@@ -8,6 +8,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../client/index.ts";
 import { readOptions } from "../scripts/options.ts";
 import { bundled } from "../test/support/node-bundle.ts";
@@ -16,10 +17,15 @@ import { startNodes } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 
-const usage = "node bench/folders.ts [--files COUNT]\n";
-const { values } = readOptions(usage, { options: { files: { type: "string" } } });
+const usage = `node bench/folders.ts [--files COUNT] [--commands]
+
+  --commands   only the commands of deposito
+`;
+const { values } = readOptions(usage, { options: { files: { type: "string" }, commands: { type: "boolean" } } });
 const count = Number(values.files ?? 10_000);
 const perFolder = 100;
+/** The pause after a step, so that its rest does not count for the next one. */
+const restMs = 2000;
 const clientsAtOnce = 64;
 const [leastBytes, mostBytes] = [1024, 20 * 1024];
 
@@ -31,9 +37,9 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-type Step = "in" | "out" | "unchanged" | "deleted";
+type Step = "in" | "out" | "unchanged" | "moved" | "deleted" | "purged";
 type Way = Partial<Record<Step, () => void | Promise<void>>>;
-const steps: readonly Step[] = ["in", "out", "unchanged", "deleted"];
+const steps: readonly Step[] = ["in", "out", "unchanged", "moved", "deleted", "purged"];
 
 const source = join(work, "folder");
 const names = makeFiles();
@@ -54,6 +60,7 @@ process.exit();
 /** Files a second, and the processor time of all nodes for each. */
 async function measured(pids: readonly number[], act: () => void | Promise<void>): Promise<[string, string]> {
   const spent = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+  await delay(restMs);
   const [before, beganMs] = [spent(), performance.now()];
   await act();
   const seconds = (performance.now() - beganMs) / 1000;
@@ -74,8 +81,11 @@ async function ways(): Promise<readonly (readonly [string, Processes, Way])[]> {
     in: () => deposito("put", "folder"),
     out: () => deposito("get", "folder/", "--output", join(work, "back")),
     unchanged: () => deposito("put", "folder"),
-    deleted: () => deposito("rm", "-rf", "folder/"),
+    moved: () => deposito("mv", "folder/", "moved/"),
+    deleted: () => deposito("rm", "-rf", "moved/"),
+    purged: () => deposito("rm", "-rf", "--forever", "moved/"),
   };
+  if (values.commands === true) return [["deposito", own, commands]];
   const all: (readonly [string, Processes, Way])[] = [
     ["deposito", own, commands],
     ["single requests", own, singly(new DepositoClient({ endpoints: api, clientId, secret }))],

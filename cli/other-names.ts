@@ -1,8 +1,9 @@
 import { CommandError } from "./command-error.ts";
-import { byName, unlessMissing } from "./found-name.ts";
+import { byName, isForbidden, unlessMissing } from "./found-name.ts";
 import { inParallel } from "./in-parallel.ts";
 import { listUnder, noneUnder } from "./list-under.ts";
-import { Pace } from "./pace.ts";
+import { lockText } from "./lock-text.ts";
+import type { Pace } from "./pace.ts";
 import type { Session } from "./session.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -10,7 +11,9 @@ import { shellWord } from "./shell-word.ts";
 export interface Renaming {
   readonly command: "mv" | "cp";
   readonly does: "moves" | "copies";
-  one(name: string, to: string): Promise<void>;
+  /** How many files of a folder are in flight. */
+  readonly atOnce: number | Pace;
+  one(name: string, to: string, isInFolder: boolean): Promise<void>;
 }
 
 /** Where `given` is a folder, or ends with `/`, a file goes into it. A name that ends with `/` is a folder, with everything in it. */
@@ -20,7 +23,7 @@ export async function toOtherNames(session: Session, name: string, given: string
   await byName(
     session,
     name,
-    (found) => renaming.one(found, to.endsWith("/") ? `${to}${lastPart(found)}` : to),
+    (found) => renaming.one(found, to.endsWith("/") ? `${to}${lastPart(found)}` : to, false),
     (folder) =>
       `deposito ${renaming.command} ${shellWord(folder)} ${shellWord(asFolder(to))} ${renaming.does} what is in it`,
   );
@@ -37,9 +40,17 @@ async function folderTo(session: Session, folder: string, to: string, renaming: 
   if (to.startsWith(folder)) throw new CommandError("usage", `${to} is in ${folder} itself, or the same`);
   if (folder.startsWith(to)) await refuseNested(session, folder, folder.slice(to.length));
   let isEmpty = true;
-  await inParallel(listUnder(session, folder), new Pace(), async ({ name }) => {
+  await inParallel(listUnder(session, folder), renaming.atOnce, async (record) => {
+    const { name } = record;
     isEmpty = false;
-    await session.attempt(name, () => renaming.one(name, `${to}${name.slice(folder.length)}`));
+    await session.attempt(name, () =>
+      renaming.one(name, `${to}${name.slice(folder.length)}`, true).catch((error: unknown) => {
+        const lock = lockText(record, session.output.texts);
+        if (renaming.command !== "mv" || lock === undefined || !isForbidden(error)) throw error;
+        // A 403 that is thrown stops the command, but this one concerns no other file.
+        session.fail(new CommandError("refused", session.output.texts.lockedStays(name, lock)));
+      }),
+    );
   });
   if (isEmpty) throw noneUnder(session, folder);
 }

@@ -1,7 +1,7 @@
 import type { OpenAnswer } from "./connection.ts";
 import { unexpectedAnswer } from "./errors.ts";
 import type { AllRules, FolderRulesJson, RulesPlanJson } from "./folder-rules.ts";
-import type { FolderReverted, VersionPage } from "./former-versions.ts";
+import type { FolderReverted, Purged, VersionPage } from "./former-versions.ts";
 import type { PublicFolderJson, PublicFolders } from "./public-folders.ts";
 import { readDigestField } from "./sha256.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
@@ -53,6 +53,7 @@ export const folderRules: Shape<FolderRulesJson> = { folder: "string" };
 export const rulesPlan: Shape<RulesPlanJson> = { files: "number" };
 export const versionPage: Shape<VersionPage> = { versions: "list" };
 export const folderReverted: Shape<FolderReverted> = { reverted: "number" };
+export const purged: Shape<Purged> = { versions: "number" };
 export const traffic: Shape<ClusterTrafficJson> = { samples: "list" };
 export const unsafeFilePage: Shape<UnsafeFilePage> = { files: "list" };
 export const whatIf: Shape<WhatIfJson> = { nodes: "list", folders: "list" };

@@ -27,6 +27,7 @@ import {
   type FileToEdit,
   type FileToRemove,
   ManyChanges,
+  type MoveOptions,
   type RemovalResult,
 } from "./many/change-many.ts";
 import { type FileToGet, type GetResult, getMany } from "./many/get-many.ts";
@@ -67,11 +68,6 @@ export interface RegisterOptions extends ConnectionOptions {
   readonly label?: string | undefined;
   /** Needed if registration is not open. */
   readonly adminToken?: string | undefined;
-}
-
-export interface MoveOptions extends EditOptions {
-  /** False: refused where a file of the new name is there. */
-  readonly overwrite?: boolean | undefined;
 }
 
 export interface PageOptions {
@@ -320,7 +316,7 @@ export class DepositoClient extends ClusterView {
   }
 
   /**
-   * `put`, `edit` and `remove` for programs that call them many times at once: of small files, calls that are made while a
+   * `put`, `edit`, `move` and `remove` for programs that call them many times at once: of small files, calls that are made while a
    * request is under way travel together.
    */
   together({ signal }: Abortable = {}): Together {

@@ -38,7 +38,7 @@ export const historyEvent = z
   .object({
     type: z.enum(["deleted", "moved"]).meta({
       description:
-        "deleted: from `at` on the name had no file. moved: its version `version` was moved or restored at `at`",
+        "deleted: from `at` on the name had no file. moved: the name had `version` until `at`, which was then moved or later restored",
     }),
     name: z.string(),
     version: wholeNumber.meta({
@@ -46,7 +46,7 @@ export const historyEvent = z
     }),
     at: time,
     since: time.optional().meta({ description: "Of `moved`: when the name got that content" }),
-    to: z.string().optional().meta({ description: "Of `moved`: the name that it went to, if the key may see that" }),
+    to: z.string().optional().meta({ description: "Of `moved`: the name that it went to, if the key may see that; `name` itself if it was restored" }),
   })
   .meta({ id: "HistoryEvent" });
 export type HistoryEvent = z.infer<typeof historyEvent>;

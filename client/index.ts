@@ -8,16 +8,15 @@ export type { PausedUpload, PutOptions } from "./deposit.ts";
 export {
   type ClientOptions,
   DepositoClient,
-  type MoveOptions,
   type PageOptions,
   type RegisterOptions,
 } from "./deposito-client.ts";
 export { type BrokenAttempt, DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./folder-rules.ts";
-export type { FileVersion } from "./former-versions.ts";
+export type { FileVersion, HistoryEvent } from "./former-versions.ts";
 export type { CommonPrefix } from "./listing.ts";
 export type { FileToPut } from "./many/archive-of.ts";
-export type { EditOptions, EditResult, FileToEdit, FileToRemove, RemovalResult } from "./many/change-many.ts";
+export type { EditOptions, EditResult, FileToEdit, FileToRemove, Moved, MoveOptions, RemovalResult } from "./many/change-many.ts";
 export type { FileToGet, GetResult } from "./many/get-many.ts";
 export type { Many } from "./many/in-groups.ts";
 export type { PutManyOptions, PutResult } from "./many/put-many.ts";
@@ -31,7 +30,7 @@ export type { Rules } from "./rules.ts";
 export type { Progress } from "./sent-source.ts";
 export type { Bytes, Source } from "./source.ts";
 export type { Usage } from "./usage.ts";
-export type { FolderRevertOptions, FolderRevertSums, Versions } from "./versions.ts";
+export type { FolderRevertOptions, FolderRevertResult, FolderRevertSums, PurgeSums, Versions } from "./versions.ts";
 export type { WhatIfJson } from "./what-if-wire.ts";
 export type {
   AddNodeRequest,

@@ -67,6 +67,9 @@ export const changesRequest = z
 /** What came of one change. */
 const changeResult = z.union([
   z.object({ ...fileRecord.shape, outcome: z.enum([...depositOutcome.options, "edited"]) }),
+  z
+    .object({ name, outcome: z.literal("edited"), version: fileRecord.shape.version })
+    .meta({ description: "In place of the record, with `Prefer: return=minimal`" }),
   z.object({ name, outcome: z.enum(["removed", "bytes-needed"]) }),
   refusedFile,
 ]);

@@ -1,6 +1,9 @@
-import { folderReverted, record, versionPage } from "./answers.ts";
+import { folderReverted, purged, record, versionPage } from "./answers.ts";
 import type { Abortable, Connection } from "./connection.ts";
-import type { FileVersion, FolderReverted } from "./former-versions.ts";
+import { DepositoProblem } from "./errors.ts";
+import type { FileVersion, FolderReverted, HistoryEvent, Purged, VersionPage } from "./former-versions.ts";
+import { inGroups } from "./many/in-groups.ts";
+import { isUnknownRoute } from "./many/results.ts";
 import { encodeName } from "./names.ts";
 import { withState } from "./older-records.ts";
 import type { FileRecordJson } from "./wire.ts";
@@ -18,6 +21,17 @@ export interface FolderRevertOptions extends Abortable {
 }
 export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
 
+export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverted, "plannedAt" | "completeSince"> {
+  /** The files that `lost` counts. Nodes of 0.3.0 name none. */
+  readonly lostNames: readonly string[];
+  /** The files that `busy` counts. Nodes of 0.3.0 name none. */
+  readonly busyNames: readonly string[];
+}
+
+export type PurgeSums = Omit<Purged, "next">;
+
+const namesAtOnce = 16;
+
 /** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
 export class Versions {
   readonly #connection: Connection;
@@ -29,7 +43,15 @@ export class Versions {
 
   /** What a file is and was, the newest first. */
   history(name: string, options: Abortable = {}): AsyncGenerator<FileVersion> {
-    return this.#pages(pathOf(name), {}, options);
+    return this.#versions(pathOf(name), {}, options);
+  }
+
+  /** The same with the deletions and moves of the name between the versions; only those have a `type`. */
+  async *entries(name: string, options: Abortable = {}): AsyncGenerator<FileVersion | HistoryEvent> {
+    const placeOf = (entry: FileVersion | HistoryEvent) =>
+      "ended" in entry && entry.ended === null ? Number.MAX_SAFE_INTEGER : entry.version;
+    for await (const { versions, events = [] } of this.#pages(pathOf(name), {}, options))
+      yield* [...versions, ...events].toSorted((one, other) => placeOf(other) - placeOf(one));
   }
 
   /** Former versions in name order, the newest of each first; with `deleted`, only the last one of each file that is gone. */
@@ -41,7 +63,7 @@ export class Versions {
     readonly prefix?: string | undefined;
     readonly deleted?: boolean | undefined;
   } = {}): AsyncGenerator<FileVersion> {
-    return this.#pages("/v1/versions", { prefix, deleted: String(deleted) }, options);
+    return this.#versions("/v1/versions", { prefix, deleted: String(deleted) }, options);
   }
 
   /** Gives a file a content again that it had; what it has now becomes a former version. */
@@ -51,9 +73,10 @@ export class Versions {
   }
 
   /** Gives all files of a folder the content again that they had at a time. After an interruption, the same call goes on. */
-  async revertFolder(options: FolderRevertOptions): Promise<FolderRevertSums & Pick<FolderReverted, "plannedAt">> {
+  async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
-    let plannedAt: string | undefined;
+    let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
+    const names = { lostNames: [] as string[], busyNames: [] as string[] };
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
     for (let after: string | null | undefined; after !== null; ) {
@@ -62,10 +85,13 @@ export class Versions {
       const part = await this.#connection.askJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
       onProgress?.({ ...sums });
-      plannedAt = part.plannedAt;
+      names.lostNames.push(...(part.lostNames ?? []));
+      names.busyNames.push(...(part.busyNames ?? []));
+      const { plannedAt, completeSince } = part;
+      times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
       after = part.next;
     }
-    return plannedAt === undefined ? sums : { ...sums, plannedAt };
+    return { ...sums, ...names, ...times };
   }
 
   /** Deletes former versions of a file for good: one, or all; the file stays. */
@@ -75,17 +101,75 @@ export class Versions {
     await this.#connection.askNothing({ method: "DELETE", path, isChange: true, signal });
   }
 
-  async *#pages(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<FileVersion> {
+  /** Deletes the histories of all names that begin with `prefix` for good. Current files stay, and so do locked versions. */
+  async purge({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<PurgeSums> {
+    const sums = { versions: 0, bytes: 0, locked: 0 };
+    try {
+      for (let after: string | null | undefined; after !== null; ) {
+        const ask = { method: "POST", path: "/v1/purges", json: { prefix, after }, isChange: true, signal };
+        const part: Purged = await this.#connection.askJson(ask, purged);
+        addTo(sums, part);
+        after = part.next;
+      }
+    } catch (error) {
+      if (!isUnknownRoute(error)) throw error;
+      sums.locked = 0; // they are counted again
+      const histories = byName(this.list({ prefix, signal }));
+      for await (const some of inGroups(histories, { most: namesAtOnce, mostBytes: 0, bytesOf: () => 0 }))
+        for (const part of await Promise.all(some.map((each) => this.#purgeName(each, signal)))) addTo(sums, part);
+    }
+    return sums;
+  }
+
+  async #purgeName([name, versions]: NameVersions, signal: AbortSignal | undefined): Promise<PurgeSums> {
+    const left = await this.remove(name, { signal }).then(
+      () => [],
+      (error: unknown) => {
+        const slug = error instanceof DepositoProblem ? error.slug : undefined;
+        if (slug === "file-not-found") return [];
+        if (slug !== "forbidden" || !versions.some(isLocked)) throw error;
+        return versions.filter(isLocked);
+      },
+    );
+    const sizeOf = (some: readonly FileVersion[]) => some.reduce((sum, { size }) => sum + size, 0);
+    return { versions: versions.length - left.length, bytes: sizeOf(versions) - sizeOf(left), locked: left.length };
+  }
+
+  async *#versions(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<FileVersion> {
+    for await (const { versions } of this.#pages(path, query, options)) yield* versions;
+  }
+
+  async *#pages(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<VersionPage> {
     for (let after: string | null = ""; after !== null; ) {
       const asked = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
       const page = await this.#connection.askJson(
         { method: "GET", path: `${path}?${asked.toString()}`, ...options },
         versionPage,
       );
-      yield* page.versions;
+      yield page;
       after = page.next;
     }
   }
+}
+
+type NameVersions = readonly [name: string, versions: FileVersion[]];
+
+async function* byName(versions: AsyncIterable<FileVersion>): AsyncGenerator<NameVersions> {
+  let group: NameVersions | undefined;
+  for await (const version of versions) {
+    if (group !== undefined && group[0] !== version.name) yield group;
+    if (group?.[0] !== version.name) group = [version.name, []];
+    group[1].push(version);
+  }
+  if (group !== undefined) yield group;
+}
+
+function isLocked({ lockedUntil }: FileVersion): boolean {
+  return lockedUntil === null || (lockedUntil !== undefined && Date.parse(lockedUntil) > Date.now());
+}
+
+function addTo(sums: PurgeSums, part: PurgeSums): void {
+  for (const kind of ["versions", "bytes", "locked"] as const) sums[kind] += part[kind];
 }
 
 function pathOf(name: string): string {

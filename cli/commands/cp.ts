@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { wholeNumber, withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
+import { Pace } from "../pace.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface CpOptions extends CommonOptions {
@@ -26,6 +27,7 @@ export function addCp(program: Command): void {
       toOtherNames(session, name, to, {
         command: "cp",
         does: "copies",
+        atOnce: new Pace(),
         one: (from, other) => copyOne(session, from, other, options),
       }),
     ),

@@ -1,7 +1,9 @@
 import type { Command } from "commander";
+import type { Together } from "../../client/index.ts";
 import { failedCondition } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
+import { togetherAtOnce } from "../pace.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface MvOptions extends CommonOptions {
@@ -24,16 +26,17 @@ export function addMv(program: Command): void {
       toOtherNames(session, name, to, {
         command: "mv",
         does: "moves",
-        one: (from, other) => moveOne(session, from, other, options),
+        atOnce: togetherAtOnce,
+        one: (from, other, isInFolder) => moveOne(session, isInFolder ? session.together() : session.client(), from, other, options),
       }),
     ),
   );
 }
 
-async function moveOne(session: Session, name: string, to: string, options: MvOptions): Promise<void> {
+async function moveOne(session: Session, client: Pick<Together, "move">, name: string, to: string, options: MvOptions): Promise<void> {
   const { output, signal } = session;
   const { outcomes } = output.texts;
-  const move = (overwrite: boolean | undefined) => session.client().move(name, to, { overwrite, signal });
+  const move = (overwrite: boolean | undefined) => client.move(name, to, { overwrite, signal });
   let replaced = false;
   // The response does not say whether a file was replaced, so the first request forbids it.
   const { version } = await move(false).catch((error: unknown) => {

@@ -2,12 +2,13 @@ import type { Command } from "commander";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { canAsk, confirm } from "../confirm.ts";
-import { failedCondition, insteadOf, isForbidden, isMissing, unlessMissing } from "../found-name.ts";
+import { failedCondition, insteadOf, isMissing, unlessMissing } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
 import { hasAny, listUnder, noneUnder } from "../list-under.ts";
 import { lockText } from "../lock-text.ts";
 import { entityTag, withCommonOptions } from "../options.ts";
-import { Pace, togetherAtOnce } from "../pace.ts";
+import { togetherAtOnce } from "../pace.ts";
+import { changedMeanwhile, purgeFolder, purgeNames, removeVersions } from "../purge.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { shellWord, spelledOut } from "../shell-word.ts";
 
@@ -89,23 +90,35 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
     if (!(await isConfirmed(session, prefix, { files: files.count, versions: former.count }, file?.name))) return;
     confirmedUpTo = Math.max(files.newest, former.newest);
   }
-  await removeHistories(session, versions(), confirmedUpTo);
   const client = session.together();
   if (file !== undefined) await removeListed(session, file, options, client);
+  else if (name !== undefined && purges(options))
+    await purgeNames(session, session.client().versions.history(name, { signal }), { confirmedUpTo });
+  const removed = new Set<string>();
+  let isEmptied = true;
+  const ofFile = purges(options) ? { ...options, forever: false } : options;
   await inParallel(listUnder(session, prefix), togetherAtOnce, async (record) => {
-    if (record.version <= confirmedUpTo) return await removeListed(session, record, options, client);
-    session.fail(changedMeanwhile(record), record.name);
+    if (record.version > confirmedUpTo) session.fail(changedMeanwhile(record), record.name);
+    const isGone = record.version <= confirmedUpTo && (await removeListed(session, record, ofFile, client));
+    if (!isGone) isEmptied = false;
+    else if (purges(options)) removed.add(record.name);
   });
+  if (purges(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
 }
 
-/** The noncurrent versions that `--forever` deletes, by name and newest first. A deleted file matches no `--if-match`. */
+/** Whether the histories of names without a file go too. A deleted file matches no `--if-match`. */
+function purges({ forever, ifMatch }: RmOptions): boolean {
+  return forever === true && ifMatch === undefined;
+}
+
+/** The noncurrent versions that `--forever` deletes, by name and newest first. */
 async function* versionsToDelete(
   session: Session,
   prefix: string,
-  { forever, ifMatch }: RmOptions,
+  options: RmOptions,
   name?: string,
 ): AsyncGenerator<FileVersion> {
-  if (forever !== true || ifMatch !== undefined) return;
+  if (!purges(options)) return;
   const { signal } = session;
   const { versions } = session.client();
   if (name !== undefined)
@@ -121,61 +134,24 @@ async function tally(
   return { count, newest };
 }
 
-/** Deletes the versions of names that have no file, because it was deleted or moved earlier. The others go with their file. */
-async function removeHistories(
-  session: Session,
-  versions: AsyncIterable<FileVersion>,
-  confirmedUpTo: number,
-): Promise<void> {
-  const { output, signal } = session;
-  async function* newestOfEach(): AsyncGenerator<FileVersion> {
-    let last: string | undefined;
-    for await (const version of versions) {
-      if (version.name !== last) yield version;
-      last = version.name;
-    }
-  }
-  await inParallel(newestOfEach(), new Pace(), ({ name, version }) =>
-    session.attempt(name, async () => {
-      if ((await unlessMissing(session.client().stat(name, { signal }))) !== undefined) return;
-      if (version > confirmedUpTo) throw changedMeanwhile({ name });
-      if (await unlessMissing(removeVersions(session, name)))
-        output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}`);
-    }),
-  );
-}
-
-/** False: some are locked. That is reported here, because a 403 that is thrown stops the command. */
-async function removeVersions(session: Session, name: string): Promise<boolean> {
-  try {
-    await session.client().versions.remove(name, { signal: session.signal });
-    return true;
-  } catch (error) {
-    if (!isForbidden(error)) throw error;
-    session.fail(error, name);
-    return false;
-  }
-}
-
-/** Removes a file as it was listed, and reports where it stays. */
+/** Removes a file as it was listed, and reports where it stays. False: it stays. */
 async function removeListed(
   session: Session,
   record: Pick<FileRecordJson, "name" | "etag" | "lockedUntil">,
   { ifMatch, forever }: RmOptions,
   client: Remover,
-): Promise<void> {
+): Promise<boolean> {
   const { name, etag } = record;
+  let isGone = false;
   await session.attempt(name, async () => {
     await removeOne(session, record, { ifMatch: ifMatch ?? etag, forever }, client).catch((error: unknown) => {
       if (isMissing(error)) return; // removed by another client meanwhile
       if (ifMatch !== undefined || !failedCondition(error)) throw error;
       throw changedMeanwhile(record);
     });
+    isGone = true;
   });
-}
-
-function changedMeanwhile({ name }: Pick<FileRecordJson, "name">): CommandError {
-  return new CommandError("conflict", `${name} was replaced meanwhile, and stays`, "the same command removes it now");
+  return isGone;
 }
 
 /** False: nothing was there. */

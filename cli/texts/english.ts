@@ -128,8 +128,11 @@ export const english = {
   },
   now: "now",
   lockedUntil: (time: string) => `locked until ${time}`,
+  locked: "locked",
   held: "under legal hold",
   staysLocked: (lock: string) => `stays as a former version, ${lock}`,
+  lockedStays: (what: string, lock: string) => `${what} stays, ${lock}`,
+  versionOf: (name: string, version: number) => `version ${version} of ${name}`,
   laterCount: (replicas: number, age: string) => `${replicas} after ${age}`,
   wouldDelete: (files: number, size: string) => `would delete ${files} files, ${size}`,
   wouldRecount: (files: number, copied: string, freed: string) =>

@@ -128,8 +128,11 @@ export const portuguese: Texts = {
   },
   now: "agora",
   lockedUntil: (time) => `bloqueada até ${time}`,
+  locked: "bloqueada",
   held: "sob retenção legal",
   staysLocked: (lock) => `fica como versão anterior, ${lock}`,
+  lockedStays: (what, lock) => `${what} fica, ${lock}`,
+  versionOf: (name, version) => `a versão ${version} de ${name}`,
   laterCount: (replicas, age) => `${replicas} após ${age}`,
   wouldDelete: (files, size) => `apagaria ${files} arquivos, ${size}`,
   wouldRecount: (files, copied, freed) =>

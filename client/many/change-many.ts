@@ -14,6 +14,11 @@ export interface EditOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+export interface MoveOptions extends EditOptions {
+  /** False: refused where a file of the new name is there. */
+  readonly overwrite?: boolean | undefined;
+}
+
 /** A file to remove; with `ifMatch` only while it has that entity tag. */
 export interface FileToRemove {
   readonly name: string;
@@ -29,6 +34,9 @@ export interface Removal {
   readonly name: string;
   readonly outcome: "removed";
 }
+
+/** A file under its new name. */
+export type Moved = Pick<FileRecordJson, "name" | "version">;
 
 export type RemovalResult = Removal | FailedFile;
 export type EditResult = FileRecordJson | FailedFile;
@@ -50,11 +58,13 @@ export async function changeFiles(
   connection: Connection,
   changes: readonly ChangeJson[],
   signal: AbortSignal | undefined,
+  prefer?: "return=minimal",
 ): Promise<readonly (ChangeResult | FailedFile)[]> {
   return await untilDecided(connection, changes, signal, async (some, key) => {
     // A damaged name would change or remove another file.
     const body = JSON.stringify({ changes: some });
     const headers = {
+      prefer,
       "idempotency-key": key,
       "content-type": "application/json",
       "content-digest": digestField(sha256Of(new TextEncoder().encode(body))),
@@ -76,6 +86,7 @@ export interface SingleChanges {
 interface ChangesOptions<File, Result> {
   readonly connection: Connection;
   readonly signal: AbortSignal | undefined;
+  readonly prefer?: "return=minimal";
   readonly jsonOf: (file: File) => ChangeJson;
   readonly changeOne: (file: File) => Promise<Result>;
 }
@@ -96,6 +107,12 @@ export class ManyChanges<File extends FileToRemove, Result extends object> {
       jsonOf: ({ name, ifMatch, change }) => ({ name, ifMatch, edit: change }),
       changeOne: ({ name, ifMatch, change }) => singly.edit(name, change, { ifMatch, signal }),
     });
+  }
+
+  /** Edits whose caller needs no records. */
+  static moves(connection: Connection, singly: SingleChanges, signal: AbortSignal | undefined) {
+    const edits = ManyChanges.edits(connection, singly, signal).#options;
+    return new ManyChanges<FileToEdit, Moved>({ ...edits, prefer: "return=minimal" });
   }
 
   static removals(connection: Connection, singly: SingleChanges, signal: AbortSignal | undefined) {
@@ -123,11 +140,11 @@ export class ManyChanges<File extends FileToRemove, Result extends object> {
 
   /** Results in the order of `files`, which are few enough for one request. */
   async change(files: readonly File[]): Promise<readonly (Result | FailedFile)[]> {
-    const { connection, signal, jsonOf, changeOne } = this.#options;
+    const { connection, signal, prefer, jsonOf, changeOne } = this.#options;
     try {
       // What a node answers to a change of this kind.
       if (this.#isTogether)
-        return (await changeFiles(connection, files.map(jsonOf), signal)) as readonly (Result | FailedFile)[];
+        return (await changeFiles(connection, files.map(jsonOf), signal, prefer)) as readonly (Result | FailedFile)[];
     } catch (error) {
       signal?.throwIfAborted();
       if (!isUnknownRoute(error)) return files.map(({ name }) => ({ name, error: error as Error }));

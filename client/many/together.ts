@@ -4,7 +4,7 @@ import { type DepositByDigest, depositsByDigest } from "../deposit-by-digest.ts"
 import type { Source } from "../source.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./archive-of.ts";
-import { type EditOptions, type FileToEdit, type FileToRemove, ManyChanges, type Removal } from "./change-many.ts";
+import { type EditOptions, type FileToEdit, type FileToRemove, ManyChanges, type Moved, type MoveOptions, type Removal } from "./change-many.ts";
 import { Gathered } from "./gathered.ts";
 import { type FileToGet, ManyGets, type WholeFile } from "./get-many.ts";
 import { ManyPuts } from "./put-many.ts";
@@ -25,6 +25,7 @@ export class Together implements Singly {
   readonly #singly: Singly;
   readonly #puts: Gathered<SmallFile, DepositAnswerJson>;
   readonly #edits: Gathered<FileToEdit, FileRecordJson>;
+  readonly #moves: Gathered<FileToEdit, Moved>;
   readonly #removals: Gathered<FileToRemove, Removal>;
   readonly #gets: Gathered<FileToGet, { readonly file: WholeFile | undefined }>;
 
@@ -38,11 +39,13 @@ export class Together implements Singly {
       (files) => puts.putTogether(files),
       ({ bytes }) => bytes.length,
     );
-    const [edits, removals] = [
+    const [edits, moves, removals] = [
       ManyChanges.edits(connection, singly, signal),
+      ManyChanges.moves(connection, singly, signal),
       ManyChanges.removals(connection, singly, signal),
     ];
     this.#edits = new Gathered((files) => edits.change(files));
+    this.#moves = new Gathered((files) => moves.change(files));
     this.#removals = new Gathered((files) => removals.change(files));
     const gets = new ManyGets(connection, signal);
     this.#gets = new Gathered(
@@ -77,6 +80,13 @@ export class Together implements Singly {
     const { ifMatch, waitSeconds } = options;
     if (waitSeconds !== undefined) return this.#singly.edit(name, change, options);
     return this.#edits.ask({ name, change, ifMatch }, options.signal);
+  }
+
+  /** Resolves with the new name and the version; `edit` returns the whole record. */
+  async move(name: string, newName: string, options: Omit<MoveOptions, "waitSeconds"> = {}): Promise<Moved> {
+    const { overwrite, ifMatch, signal } = options;
+    const { version } = await this.#moves.ask({ name, change: { name: newName, overwrite }, ifMatch }, signal);
+    return { name: newName, version };
   }
 
   async remove(name: string, { ifMatch, signal }: Pick<EditOptions, "ifMatch" | "signal"> = {}): Promise<void> {

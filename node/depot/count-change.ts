@@ -1,6 +1,10 @@
-import type { NodeId, ReplicaCount } from "../base/ids.ts";
+import { type NodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
+import { countOnArrival } from "../catalog/arrival.ts";
+import { rulesOfClient } from "../catalog/folders/lookup.ts";
+import { hasStoredModel } from "../catalog/level.ts";
+import type { FileName } from "../catalog/names.ts";
 import { recountHolders } from "../catalog/replica-count.ts";
-import { readGroup } from "../catalog/tables.ts";
+import { readClient, readGroup, readLevel } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
 import { chooseNodes } from "./choose-nodes.ts";
 import type { DepotOptions } from "./options.ts";
@@ -15,6 +19,26 @@ export interface CountChange {
   /** Nodes that have a replica and are to delete it. */
   readonly freeOn: readonly NodeId[];
   readonly ranking: readonly NodeId[];
+}
+
+/** The plan of an edit that leaves the count alone. If a rule changes meanwhile, `decide` takes any nodes. */
+export function keptCount({ replicas, blob }: FileRecord): CountChange {
+  return { replicas, sizeBytes: blob.sizeBytes, copyTo: [], freeOn: [], ranking: [] };
+}
+
+/** The count that a file gets from the folder that it moves to; undefined: it keeps its own. */
+export function countAfterMove(
+  { replication, defaultReplicas }: DepotOptions,
+  record: FileRecord,
+  newName: FileName | undefined,
+): ReplicaCount | undefined {
+  const { catalog } = replication;
+  if (newName === undefined || record.hasUsualCount !== true || !hasStoredModel(readLevel(catalog))) return undefined;
+  const client = readClient(catalog, record.clientId);
+  const rules = rulesOfClient(catalog, client, newName);
+  if (rules.replicas === rulesOfClient(catalog, client, record.name).replicas) return undefined;
+  const usual = parseReplicaCount(defaultReplicas) ?? record.replicas;
+  return countOnArrival({ rules }, undefined, usual, replication.members()).replicas;
 }
 
 /** Plans the change of a file's count to `replicas`; undefined leaves it as it is. */

@@ -9,7 +9,7 @@ import { readLevel } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
 import { requireEdit } from "./allowed.ts";
 import { change, type Done, order, otherRequest, possibleTerms, type Sight } from "./change.ts";
-import { type CountChange, planCount } from "./count-change.ts";
+import { type CountChange, countAfterMove, keptCount, planCount } from "./count-change.ts";
 import type { DepotOptions } from "./options.ts";
 import { readRecord } from "./record.ts";
 import { withHoldersNow } from "./repeated-deposit.ts";
@@ -107,5 +107,6 @@ function plan(options: DepotOptions, ledger: RoomLedger, request: EditRequest): 
     refuseByRecord(request.preconditions, record, readLevel(replication.catalog)) ??
     refuseByNewName(replication.catalog, { ...request, clientId: record.clientId });
   if (refusal?.type === "refused") throw refusalError(refusal);
-  return planCount(options, ledger, record, count);
+  const replicas = count ?? countAfterMove(options, record, request.newName);
+  return replicas === undefined ? keptCount(record) : planCount(options, ledger, record, replicas);
 }

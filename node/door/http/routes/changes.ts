@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import { z } from "zod";
 import { type ChangeResult, type ChangesAnswer, changesAnswer, changesRequest } from "../../../../client/many-wire.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
@@ -20,6 +20,12 @@ import type { Route } from "../route.ts";
 
 const mostBytes = 2 * 1024 * 1024;
 
+/** RFC 7240 §4.2. */
+const returnMinimal = /(?:^|,)[ \t]*return[ \t]*=[ \t]*("?)minimal\1[ \t]*(?:[,;]|$)/i;
+const headers = repeatable.extend({
+  Prefer: z.string().optional().meta({ description: "return=minimal: of an edited file, only its name and version" }),
+});
+
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
 
 /** `POST /v1/changes`: changes many files at once. */
@@ -33,7 +39,7 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
       summary:
         "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
       request: {
-        headers: repeatable,
+        headers,
         body: jsonBody(changesRequest),
       },
       responses: { 200: documents("What came of each", changesAnswer) },
@@ -49,10 +55,11 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
       const answered = await amongRefused(parsed, (some) => depot.changeMany(asked, some));
       const standings = depot.standings();
       const standing = (record: FileRecord) => standings.of(record);
+      const isMinimal = returnMinimal.test(String(exchange.request.headers["prefer"] ?? ""));
       const results = answered.map((result, at): ChangeResult => {
         const { name = "" } = changes[at] ?? {};
         if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
-        return resultOf({ standing }, name, result.answer);
+        return resultOf({ standing }, name, result.answer, isMinimal);
       });
       for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.notChanged(name);
       sendLongJson(exchange, { results } satisfies ChangesAnswer);
@@ -79,11 +86,12 @@ function parseChange(json: ChangeJson): FileChange {
   };
 }
 
-function resultOf(depot: Pick<Depot, "standing">, name: string, answer: ChangeAnswer): ChangeResult {
+function resultOf(depot: Pick<Depot, "standing">, name: string, answer: ChangeAnswer, isMinimal: boolean): ChangeResult {
   switch (answer.type) {
     case "deposited":
       return { ...recordJson(depot, answer.record), outcome: answer.outcome };
     case "edited":
+      if (isMinimal) return { name: answer.record.name, outcome: "edited", version: answer.record.version };
       return { ...recordJson(depot, answer.record), outcome: "edited" };
     case "removed":
     case "bytes-needed":

@@ -1,0 +1,89 @@
+/** What `rm --forever` does with histories. */
+import type { FileVersion } from "../client/index.ts";
+import { CommandError } from "./command-error.ts";
+import { isForbidden, unlessMissing } from "./found-name.ts";
+import { inParallel } from "./in-parallel.ts";
+import { Pace } from "./pace.ts";
+import type { Session } from "./session.ts";
+import { lockText } from "./lock-text.ts";
+
+interface Purge {
+  /** The newest version that the user was asked about. */
+  readonly confirmedUpTo: number;
+  /** Names whose files this command has removed, and reported. */
+  readonly removed?: ReadonlySet<string>;
+}
+
+/** Deletes the histories in a folder after its files. `isEmptied`: no file stays. */
+export async function purgeFolder(
+  session: Session,
+  prefix: string,
+  purge: Purge & { readonly isEmptied: boolean },
+): Promise<void> {
+  const { output, signal } = session;
+  const { versions } = session.client();
+  const unreported = new Set<string>();
+  let isAllMeant = purge.isEmptied;
+  for await (const { name, version } of versions.list({ prefix, signal })) {
+    if (version > purge.confirmedUpTo) isAllMeant = false;
+    if (purge.removed?.has(name) !== true) unreported.add(name);
+  }
+  // A purge of the prefix would take the histories of the files that stay, and versions that nobody confirmed.
+  if (!isAllMeant) return await purgeNames(session, versions.list({ prefix, signal }), purge);
+  const { locked } = await versions.purge({ prefix, signal });
+  if (locked > 0) {
+    session.endAs("refused");
+    for await (const version of versions.list({ prefix, signal })) {
+      if (version.lockedUntil === undefined) continue;
+      const { texts } = output;
+      const what = texts.versionOf(version.name, version.version);
+      session.fail(new CommandError("refused", texts.lockedStays(what, lockText(version, texts) ?? texts.locked)));
+      unreported.delete(version.name);
+    }
+  }
+  for (const name of unreported) reportRemoved(session, name);
+}
+
+/** Deletes the histories of those names that have no file, with a request for each. `versions`: by name, the newest first. */
+export async function purgeNames(
+  session: Session,
+  versions: AsyncIterable<FileVersion>,
+  { confirmedUpTo, removed }: Purge,
+): Promise<void> {
+  const { signal } = session;
+  async function* newestOfEach(): AsyncGenerator<FileVersion> {
+    let last: string | undefined;
+    for await (const version of versions) {
+      if (version.name !== last) yield version;
+      last = version.name;
+    }
+  }
+  await inParallel(newestOfEach(), new Pace(), ({ name, version }) =>
+    session.attempt(name, async () => {
+      if ((await unlessMissing(session.client().stat(name, { signal }))) !== undefined) return;
+      if (version > confirmedUpTo) throw changedMeanwhile({ name });
+      const isPurged = await unlessMissing(removeVersions(session, name));
+      if (isPurged === true && removed?.has(name) !== true) reportRemoved(session, name);
+    }),
+  );
+}
+
+/** False: some are locked. That is reported here, because a 403 that is thrown stops the command. */
+export async function removeVersions(session: Session, name: string): Promise<boolean> {
+  try {
+    await session.client().versions.remove(name, { signal: session.signal });
+    return true;
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    session.fail(error, name);
+    return false;
+  }
+}
+
+export function changedMeanwhile({ name }: { readonly name: string }): CommandError {
+  return new CommandError("conflict", `${name} was replaced meanwhile, and stays`, "the same command removes it now");
+}
+
+function reportRemoved({ output }: Session, name: string): void {
+  output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}`);
+}
