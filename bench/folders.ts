@@ -9,6 +9,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { keepVersionsDays } from "../cli/local/cluster-file.ts";
 import { DepositoClient } from "../client/index.ts";
 import { readOptions } from "../scripts/options.ts";
 import { bundled } from "../test/support/node-bundle.ts";
@@ -17,11 +18,12 @@ import { startNodes } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 
-const usage = `node bench/folders.ts [--files COUNT] [--commands]
+const usage = `node bench/folders.ts [--files COUNT] [--commands] [--undo]
 
   --commands   only the commands of deposito
+  --undo       with the undo history that deposito init and deposito dev set up
 `;
-const { values } = readOptions(usage, { options: { files: { type: "string" }, commands: { type: "boolean" } } });
+const { values } = readOptions(usage, { options: { files: { type: "string" }, commands: { type: "boolean" }, undo: { type: "boolean" } } });
 const count = Number(values.files ?? 10_000);
 const perFolder = 100;
 /** The pause after a step, so that its rest does not count for the next one. */
@@ -77,6 +79,7 @@ async function ways(): Promise<readonly (readonly [string, Processes, Way])[]> {
   };
   const main = bundled("main");
   const deposito = (...args: readonly string[]) => run(process.execPath, [main, ...args, "--quiet"], environment, work);
+  if (values.undo === true) deposito("rule", "set", "/", "--versions", `${keepVersionsDays}d`);
   const commands: Way = {
     in: () => deposito("put", "folder"),
     out: () => deposito("get", "folder/", "--output", join(work, "back")),

@@ -16,18 +16,19 @@ import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { System } from "./systems/system.ts";
 import { type Round, tableOf } from "./table.ts";
-import { type Clients, clientsOf, type Operations, operationsOf, workloads } from "./workloads.ts";
+import { type Clients, clientsOf, type Operations, operationsOf, titleOf, workloads } from "./workloads.ts";
 
 type Start = (processes: Processes) => Promise<System>;
 
-const usage = `npm run bench [-- --against DIR | --s3] [--quick]
+const usage = `npm run bench [-- --against DIR] [--s3] [--only REGEXP] [--quick]
 
   --against DIR   beside the deposito of another checkout, instead of etcd and SeaweedFS
-  --s3            beside itself, asked by S3
+  --s3            beside itself, asked by S3; with --against, both are asked by S3
+  --only REGEXP   the workloads whose names match
   --quick         one round of a second each
 `;
 const { values } = readOptions(usage, {
-  options: { against: { type: "string" }, s3: { type: "boolean" }, quick: { type: "boolean" } },
+  options: { against: { type: "string" }, s3: { type: "boolean" }, only: { type: "string" }, quick: { type: "boolean" } },
 });
 const [rounds, seconds] = values.quick === true ? [1, 1] : [5, 3];
 /** The pause after a load, so that its rest does not count for the next one. */
@@ -43,7 +44,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 
 const systems = await Promise.all(chosenSystems().map((start) => prepare(start)));
 const idle = await Promise.all(systems.map(([system]) => measureIdle(system)));
-const results = workloads.flatMap((workload) =>
+const chosen = workloads.filter((workload) => new RegExp(values.only ?? "").test(titleOf(workload)));
+const results = chosen.flatMap((workload) =>
   systems.flatMap(([system, operations]) => {
     const clients = clientsOf(workload, operations);
     return clients.length < workload.length ? [] : [{ workload, system, clients, rounds: [] as Round[] }];
@@ -57,10 +59,14 @@ process.stdout.write(`${tableOf(results)}\n\nProcessor time a second without req
 process.exit();
 
 function chosenSystems(): readonly Start[] {
-  const own: Start = (processes) => startDeposito("deposito", join(import.meta.dirname, ".."), processes);
   const { against, s3 } = values;
-  if (s3 === true) return [own, (processes) => startDepositoS3(join(import.meta.dirname, ".."), processes)];
-  if (against !== undefined) return [own, (processes) => startDeposito(against, resolve(against), processes)];
+  const here = join(import.meta.dirname, "..");
+  const own: Start = (processes) => startDeposito("deposito", here, processes);
+  if (against !== undefined) {
+    const start = s3 === true ? startDepositoS3 : startDeposito;
+    return [(processes) => start("deposito", here, processes), (processes) => start(against, resolve(against), processes)];
+  }
+  if (s3 === true) return [own, (processes) => startDepositoS3("deposito", here, processes)];
   const isInstalled = (command: string) => spawnSync(command, ["version"]).error === undefined;
   return [own, ...(isInstalled("etcd") ? [startEtcd] : []), ...(isInstalled("weed") ? [startSeaweedfs] : [])];
 }

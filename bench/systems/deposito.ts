@@ -65,7 +65,7 @@ export function systemOf(name: string, { api, clientId, secret }: Started, proce
 }
 
 /** The same, asked as the SDKs for S3 ask: each folder is a bucket. */
-export async function startDepositoS3(checkout: string, processes: Processes): Promise<System> {
+export async function startDepositoS3(name: string, checkout: string, processes: Processes): Promise<System> {
   const { api, s3, clientId, secret } = await startNodes(checkout, processes, true);
   const signed = (method: string, url: string, body: Buffer = Buffer.alloc(0), ofBody: Record<string, string> = {}) => {
     const headers = {
@@ -82,7 +82,7 @@ export async function startDepositoS3(checkout: string, processes: Processes): P
   for (const bucket of ["new", "replaced", "small", "large"])
     await answerOf(`${api[0]}/v1/files/${bucket}/first`, { method: "PUT", headers: { authorization }, body: "" });
   return {
-    name: "deposito by S3",
+    name: `${name} by S3`,
     urls: s3,
     pids: processes.pids,
     mostBytes: Number.POSITIVE_INFINITY,

@@ -1,13 +1,16 @@
 import type { Command } from "commander";
-import type { FileVersion } from "../../client/index.ts";
+import type { FileVersion, HistoryEvent } from "../../client/index.ts";
 import { sizeText, timeText } from "../format.ts";
 import { lockText } from "../lock-text.ts";
 import { withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
+import type { Texts } from "../texts/texts.ts";
 
 interface HistoryOptions extends CommonOptions {
   readonly deleted?: boolean;
 }
+
+type Entry = FileVersion | HistoryEvent;
 
 /** A table is made of so many lines at once. */
 const linesAtOnce = 1000;
@@ -18,7 +21,8 @@ export function addHistory(program: Command): void {
       .command("history <name>")
       .summary("show what a file was before")
       .description(
-        "Lists the versions of a file, the newest first; a name that ends with / stands for what is in that folder.\n" +
+        "Lists the versions of a file, its moves and its deletions, the newest first; --json has only the versions.\n" +
+ "A name that ends with / stands for the versions in that folder.\n" +
           "They are kept where a rule says so (deposito rule). deposito revert brings one back.",
       )
       .option("--deleted", "of a folder: only files that were deleted"),
@@ -33,33 +37,44 @@ async function history(session: Session, name: string, deleted: boolean): Promis
   const { versions } = session.client();
   const isFolder = deleted || name.endsWith("/");
   const prefix = name === "/" ? "" : name;
-  const found = isFolder ? versions.list({ prefix, deleted, signal }) : versions.history(name, { signal });
-  let some: FileVersion[] = [];
+  const found = isFolder ? versions.list({ prefix, deleted, signal }) : versions.entries(name, { signal });
+  let some: Entry[] = [];
   const tell = async () => {
     if (!output.isJson) output.result(some, await tableOf(session, some, isFolder));
     some = [];
   };
-  for await (const version of found) {
+  for await (const entry of found) {
     if (output.isUnheard) return;
-    if (output.isJson) output.result(version, "");
-    else some.push(version);
+    if (!output.isJson) some.push(entry);
+    else if (!("type" in entry)) output.result(entry, "");
     if (some.length === linesAtOnce) await tell();
   }
   if (some.length > 0) await tell();
 }
 
-function tableOf({ output }: Session, versions: readonly FileVersion[], isFolder: boolean): Promise<readonly string[]> {
-  const { columns, fields, locale, outcomes, now } = output.texts;
-  const names = { replaced: outcomes.replaced, deleted: outcomes.removed };
-  const when = (time: string | null) => (time === null ? "-" : timeText(time));
-  const cells = versions.map(({ name, version, since, size, ended, endedAt, keptUntil, ...more }) => [
-    version,
-    when(since),
-    sizeText(size, locale),
-    ended === null ? now : `${names[ended]} ${when(endedAt)}`,
-    lockText(more, output.texts) ?? when(keptUntil),
-    ...(isFolder ? [name] : []),
+function tableOf({ output }: Session, entries: readonly Entry[], isFolder: boolean): Promise<readonly string[]> {
+  const { texts } = output;
+  const cells = entries.map((entry) => [
+    ...("type" in entry ? eventCells(entry, texts) : versionCells(entry, texts)),
+    ...(isFolder ? [entry.name] : []),
   ]);
-  const { since, until, keptUntil, file } = columns;
-  return output.table([fields.version, since, fields.size, until, keptUntil, ...(isFolder ? [file] : [])], cells);
+  const { since, until, keptUntil, file } = texts.columns;
+  const { version, size } = texts.fields;
+  return output.table([version, since, size, until, keptUntil, ...(isFolder ? [file] : [])], cells);
+}
+
+function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
+  const { version, since, size, ended, endedAt, keptUntil } = entry;
+  const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
+  const when = (time: string | null) => (time === null ? "-" : timeText(time));
+  const until = ended === null ? texts.now : `${names[ended]} ${when(endedAt)}`;
+  return [version, when(since), sizeText(size, texts.locale), until, lockText(entry, texts) ?? when(keptUntil)];
+}
+
+/** A deletion shows no version, because it cannot be read or reverted to. */
+function eventCells({ type, name, version, at, since = at, to }: HistoryEvent, texts: Texts): readonly (string | number)[] {
+  const time = timeText(at);
+  if (type === "deleted") return ["-", time, texts.outcomes.removed, "-", "-"];
+  const moved = to === undefined ? `${texts.outcomes.moved} ${time}` : texts.movedTo(time, to);
+  return [version, timeText(since), "-", to === name ? texts.restoredLater(time) : moved, "-"];
 }

@@ -1,10 +1,12 @@
 import type { Command } from "commander";
-import type { PublicFolderJson, Publishing } from "../../client/index.ts";
+import { DepositoProblem, type PublicFolderJson, type Publishing } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
+import { isForbidden } from "../found-name.ts";
 import type { Scope } from "../option-rules.ts";
 import { inFolder, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
-import { type CommonOptions, inSession } from "../session.ts";
+import { type CommonOptions, inSession, type Session } from "../session.ts";
+import { shellWord } from "../shell-word.ts";
 
 interface PublishOptions extends CommonOptions {
   readonly as?: string;
@@ -54,14 +56,31 @@ export function addUnpublish(program: Command): void {
     program
       .command("unpublish <folder>")
       .summary("show a folder to nobody else any more")
-      .description("Ends what everyone may do in a folder, by the ACLs of S3, too. Its public name is free again."),
+      .description(
+        "Ends what everyone may do in a folder and the folders in it, by the ACLs of S3, too. Their public names are free again.\n" +
+          "It is refused while a folder above makes files in it public.",
+      ),
   ).action((given: string, options: CommonOptions) =>
-    inSession(options, async (session) => {
-      const folder = requireFolder(given);
-      await session.client().unpublish(folder, { signal: session.signal });
-      session.output.result({ folder, published: false }, folder);
-    }),
+    inSession(options, (session) => unpublish(session, requireFolder(given))),
   );
+}
+
+async function unpublish(session: Session, folder: string): Promise<void> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const client = session.client();
+  const published = async () => (await client.publicFolders({ signal })).filter(isPublic).map((each) => each.folder);
+  const before = await published();
+  await client.unpublish(folder, { signal }).catch((error: unknown) => {
+    if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
+    const above = before.findLast((each) => each !== folder && folder.startsWith(each) && error.detail.includes(each));
+    throw above === undefined ? error : new CommandError("refused", error.detail, texts.unpublishAbove(shellWord(above)));
+  });
+  // A node of an earlier release ends only the folder's own publication.
+  const left = (await published()).filter((each) => each.startsWith(folder));
+  const ended = before.filter((each) => each !== folder && each.startsWith(folder) && !left.includes(each));
+  output.result({ folder, published: false, ended }, [folder, ...ended.map(texts.unpublishedBelow)]);
+  for (const each of left) session.fail(new CommandError("conflict", texts.stillPublic(each), texts.unpublishAbove(shellWord(each))));
 }
 
 /** @throws {CommandError} `usage` */

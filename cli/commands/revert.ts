@@ -1,14 +1,16 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { DepositoProblem, type FileVersion, type FolderRevertSums } from "../../client/index.ts";
+import { DepositoProblem, type FileVersion, type FolderRevertResult, type HistoryEvent } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { canAsk, confirm } from "../confirm.ts";
 import { duration } from "../duration.ts";
 import { sizeText, timeText } from "../format.ts";
+import { unlessMissing } from "../found-name.ts";
 import { hasAny, noneUnder } from "../list-under.ts";
 import { isFolderName, oneFile } from "../option-rules.ts";
 import { wholeNumber, withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { shellWord } from "../shell-word.ts";
+import type { Texts } from "../texts/texts.ts";
 
 interface RevertOptions extends CommonOptions {
   readonly to?: number;
@@ -17,13 +19,17 @@ interface RevertOptions extends CommonOptions {
   readonly force?: boolean;
 }
 
+const kinds = ["reverted", "deleted", "unchanged", "lost", "busy"] as const;
+
+type Words = Texts["reverts"];
+
 export function addRevert(program: Command): void {
   withCommonOptions(
     program
       .command("revert <name>")
       .summary("bring back what a file or a folder was")
       .description(
-        "Gives a file the content again that it had before, also where it was deleted: the last one, or that of --to.\n" +
+        "Gives a file the content again that it had before, also where it was deleted or moved: the last one, or that of --to.\n" +
           "With --as-of, a file or each file of a folder is again what it was at that time, and later files are deleted.\n" +
           "What is there now is not lost: deposito history shows it, and brings it back in the same way.",
       )
@@ -61,7 +67,7 @@ async function planVersion(session: Session, name: string, to: number | undefine
   const { texts } = session.output;
   const { wanted, current } = await findVersion(session, name, to);
   const replaces = current === wanted ? undefined : current;
-  const described = ({ version, size }: FileVersion) => `${version} (${sizeText(size, texts.locale)})`;
+  const described = ({ version, size }: Content) => `${version} (${sizeText(size, texts.locale)})`;
   session.output.result(
     { ...wanted, dryRun: true, replaces: replaces?.version ?? null },
     current === wanted
@@ -70,16 +76,26 @@ async function planVersion(session: Session, name: string, to: number | undefine
   );
 }
 
-/** Version `to`, or else the newest noncurrent one. @throws {CommandError} `notFound` */
+/** What a name has or had. */
+type Content = Omit<FileVersion, "ended"> & { readonly ended: FileVersion["ended"] | "moved" };
+
+/** Version `to`, or else what the name had last. @throws {CommandError} `notFound` */
 async function findVersion(
   session: Session,
   name: string,
   to: number | undefined,
-): Promise<{ readonly wanted: FileVersion; readonly current: FileVersion | undefined }> {
+): Promise<{ readonly wanted: Content; readonly current: FileVersion | undefined }> {
   let current: FileVersion | undefined;
-  for await (const each of session.client().versions.history(name, { signal: session.signal })) {
-    if (each.ended === null) current = each;
-    if (to === undefined ? each.ended !== null : each.version === to) return { wanted: each, current };
+  for await (const each of session.client().versions.entries(name, { signal: session.signal })) {
+    if (!("type" in each)) {
+      if (each.ended === null) current = each;
+      if (to === undefined ? each.ended !== null : each.version === to) return { wanted: each, current };
+    } else if (each.type === "moved" && (to === undefined || each.version === to)) {
+      const wanted = await movedContent(session, each);
+      // A revert or a move has brought it back already.
+      if (wanted.sha256 !== current?.sha256) return { wanted, current };
+      if (to !== undefined) return { wanted: current, current };
+    }
   }
   throw to === undefined
     ? new CommandError(
@@ -90,11 +106,22 @@ async function findVersion(
     : new CommandError("notFound", `${name} has no version ${to}`, `deposito history ${shellWord(name)} lists them`);
 }
 
+/** @throws {CommandError} `notFound`: an older version in its place would not be what the user expects */
+async function movedContent(session: Session, { name, version, at, since = at }: HistoryEvent): Promise<Content> {
+  const { output, signal } = session;
+  const found = await unlessMissing(session.client().get(name, { version, signal }));
+  if (found === undefined)
+    throw new CommandError("notFound", output.texts.movedAndGone(name, version), output.texts.noRevertOfFileHint(shellWord(name)));
+  await found.stream.cancel();
+  const { size, sha256, contentType } = found;
+  return { name, version, size, sha256, contentType, since, ended: "moved", endedAt: at, keptUntil: null };
+}
+
 async function revertToTime(session: Session, name: string, to: Date, options: RevertOptions): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const { versions } = session.client();
-  const target = await targetOf(session, name);
+  const { hasFile, ...target } = await targetOf(session, name);
   const { prefix } = target;
   const facts = { prefix, to: to.toISOString(), dryRun: options.dryRun === true };
   const { plannedAt, ...plan } = await versions
@@ -103,43 +130,56 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
       if (target.exact !== true || !(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
       throw new CommandError("failed", texts.noRevertOfFile, texts.noRevertOfFileHint(shellWord(name)));
     });
-  if (prefix !== "" && Object.values(plan).every((count) => count === 0)) throw noneUnder(session, prefix);
-  const planned = linesOf(plan, to, { ...texts.reverts, ...texts.plannedReverts });
-  if (facts.dryRun) return output.result({ ...facts, ...plan }, planned);
-  if (plan.deleted > 0 && options.force !== true && canAsk(session))
+  // Of a single file, a version that is found or still current leaves no doubt.
+  const isSure = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
+  const gapOf = ({ completeSince }: FolderRevertResult) =>
+    !isSure && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
+  const report = (result: Omit<FolderRevertResult, "plannedAt">, words: Words, more: object = {}) => {
+    const gap = gapOf(result);
+    output.result({ ...facts, ...result, incomplete: gap !== undefined, ...more }, linesOf(result, to, words, gap, texts));
+    if (result.busy > 0) session.endAs("conflict");
+    if (result.lost > 0 || gap !== undefined) session.endAs("notFound");
+  };
+  if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw noneUnder(session, prefix);
+  const plannedWords = { ...texts.reverts, ...texts.plannedReverts };
+  if (facts.dryRun) return report(plan, plannedWords);
+  if (plan.deleted > 0 && options.force !== true && canAsk(session)) {
+    const planned = linesOf({ ...plan, lostNames: [], busyNames: [] }, to, plannedWords, gapOf(plan), texts);
     if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
+  }
   // By the node's clock, which stamps the changes: a time from a clock that is slightly ahead would undo nothing.
   const undoTo = new Date((plannedAt === undefined ? Date.now() : Date.parse(plannedAt)) - 1).toISOString();
   // Printed first, so that an interrupted revert can be undone too.
   if (plan.reverted + plan.deleted > 0) output.note(texts.undoRevert(shellWord(prefix || "/"), undoTo));
-  const sums = await versions.revertFolder({ ...target, to, signal });
-  output.result({ ...facts, ...sums, undoTo }, linesOf(sums, to, texts.reverts));
-  if (sums.busy > 0) session.endAs("conflict");
-  if (sums.lost > 0) session.endAs("notFound");
+  report(await versions.revertFolder({ ...target, to, signal }), texts.reverts, { undoTo });
 }
 
 /** A name without `/` at its end is the folder if there is one, and else the file. Deleted ones count. */
-async function targetOf(session: Session, name: string): Promise<{ readonly prefix: string; readonly exact?: true }> {
+async function targetOf(session: Session, name: string): Promise<{ readonly prefix: string; readonly exact?: true; readonly hasFile?: boolean }> {
   const { output, signal } = session;
   const prefix = /^\.?\/?$/.test(name) ? "" : name.replace(/\/?$/, "/");
   const client = session.client();
-  if (isFolderName(name) || !(await hasAny(client.versions.history(name, { signal })))) return { prefix };
+  if (isFolderName(name) || !(await hasAny(client.versions.entries(name, { signal })))) return { prefix };
   const isFolder =
     (await client.page({ prefix, limit: 1, signal })).records.length > 0 ||
     (await hasAny(client.versions.list({ prefix, signal })));
-  if (!isFolder) return { prefix: name, exact: true };
+  if (!isFolder) return { prefix: name, exact: true, hasFile: (await unlessMissing(client.stat(name, { signal }))) !== undefined };
   output.note(output.texts.revertsFolderOnly(shellWord(name)));
   return { prefix };
 }
 
-function linesOf(
-  sums: FolderRevertSums,
-  to: Date,
-  words: Readonly<Record<keyof FolderRevertSums, string>>,
-): readonly string[] {
-  const kinds = ["reverted", "deleted", "unchanged", "lost", "busy"] as const;
-  const lines = kinds.flatMap((kind) => (sums[kind] === 0 ? [] : `${sums[kind]} ${words[kind]}`));
-  return [timeText(to.toISOString()), ...lines];
+/** `gap`: the history is complete only since then, which is later than `to`. */
+function linesOf(result: FolderRevertResult, to: Date, words: Words, gap: string | undefined, texts: Texts): readonly string[] {
+  const names: Partial<Record<(typeof kinds)[number], readonly string[]>> = { lost: result.lostNames, busy: result.busyNames };
+  // A file that gets its name back counts twice: under that name, and under the later one.
+  const deleted = result.reverted > 0 ? words.laterNames : words.deleted;
+  const lines = kinds
+    .filter((kind) => result[kind] > 0)
+    .flatMap((kind) => [
+      `${result[kind]} ${kind === "deleted" ? deleted : words[kind]}`,
+      ...(names[kind] ?? []).map((name) => `  ${name}`),
+    ]);
+  return [timeText(to.toISOString()), ...lines, ...(gap === undefined ? [] : [texts.historyBegins(timeText(gap))])];
 }
 
 /** A time where this program runs, or a duration before now. */

@@ -160,16 +160,26 @@ export const english = {
     `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,
   wouldRevert: (name: string, version: string, replaced?: string) =>
     `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
-  plannedReverts: { reverted: "files would be reverted", deleted: "later files would be deleted" },
+  plannedReverts: { reverted: "files would be reverted", deleted: "later files would be deleted", laterNames: "later names would go: a renamed file gets its name back, a new one stays in the history" },
+  historyBegins: (time: string) =>
+    `the history is complete only since ${time}: files that were deleted before may be missing, and cannot be named`,
+  movedAndGone: (name: string, version: number) =>
+    `version ${version} of ${name} was moved, and is not kept any more where it went, or not open to this key`,
+  movedTo: (time: string, name: string) => `moved ${time} to ${name}`,
+  restoredLater: (time: string) => `${time}, restored later`,
+  unpublishAbove: (folder: string) => `deposito unpublish ${folder} ends that, with everything in it`,
+  unpublishedBelow: (folder: string) => `also unpublished  ${folder}`,
+  stillPublic: (folder: string) => `${folder} is still public`,
   noRevertOfFile: "this node is too old to revert one file to a time",
   noRevertOfFileHint: (name: string) => `deposito history ${name} lists its versions, and --to takes one`,
-  confirmRevert: "Revert, and delete the later files?",
+  confirmRevert: "Revert? Later files are deleted, and stay in the history.",
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name: string) =>
     `${name} is a folder and a file; this is for the folder. For the file: deposito revert ${name} --to VERSION`,
   reverts: {
     reverted: "files are what they were",
     deleted: "later files are deleted",
+    laterNames: "later names are gone: a renamed file has its name back, a new one stays in the history",
     unchanged: "files are unchanged",
     lost: "files stay as they are: what they were is not kept any more",
     busy: "files stay, because they changed meanwhile",

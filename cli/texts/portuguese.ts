@@ -157,16 +157,26 @@ export const portuguese: Texts = {
     `${count === 1 ? "1 versão seria apagada" : `${count} versões seriam apagadas`} para sempre.`,
   wouldRevert: (name, version, replaced) =>
     `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
-  plannedReverts: { reverted: "arquivos seriam restaurados", deleted: "arquivos posteriores seriam apagados" },
+  plannedReverts: { reverted: "arquivos seriam restaurados", deleted: "arquivos posteriores seriam apagados", laterNames: "nomes posteriores sairiam: um arquivo renomeado volta ao seu nome, um novo fica no histórico" },
+  historyBegins: (time) =>
+    `o histórico só é completo desde ${time}: podem faltar arquivos apagados antes, cujos nomes não se sabem`,
+  movedAndGone: (name, version) =>
+    `a versão ${version} de ${name} foi movida, e não está mais guardada no destino, ou esta chave não a alcança`,
+  movedTo: (time, name) => `movido ${time} para ${name}`,
+  restoredLater: (time) => `${time}, restaurado depois`,
+  unpublishAbove: (folder) => `deposito unpublish ${folder} encerra isso, com tudo o que há nela`,
+  unpublishedBelow: (folder) => `também deixou de ser pública  ${folder}`,
+  stillPublic: (folder) => `${folder} continua pública`,
   noRevertOfFile: "este nó é antigo demais para restaurar um só arquivo a um momento",
   noRevertOfFileHint: (name) => `deposito history ${name} lista as versões dele, e --to recebe uma`,
-  confirmRevert: "Restaurar, e apagar os arquivos posteriores?",
+  confirmRevert: "Restaurar? Os arquivos posteriores são apagados, e ficam no histórico.",
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name) =>
     `${name} é uma pasta e um arquivo; isto vale para a pasta. Para o arquivo: deposito revert ${name} --to VERSÃO`,
   reverts: {
     reverted: "arquivos são o que eram",
     deleted: "arquivos posteriores foram apagados",
+    laterNames: "nomes posteriores saíram: um arquivo renomeado voltou ao seu nome, um novo fica no histórico",
     unchanged: "arquivos sem mudança",
     lost: "arquivos ficam como estão: o que eram não está mais guardado",
     busy: "arquivos ficam, porque mudaram nesse meio-tempo",
