@@ -3,7 +3,7 @@ import { byName, isForbidden, unlessMissing } from "./found-name.ts";
 import { inParallel } from "./in-parallel.ts";
 import { listUnder, noneUnder } from "./list-under.ts";
 import { lockText } from "./lock-text.ts";
-import type { Pace } from "./pace.ts";
+import { Pace, togetherAtOnce } from "./pace.ts";
 import type { Session } from "./session.ts";
 import { shellWord } from "./shell-word.ts";
 
@@ -11,8 +11,6 @@ import { shellWord } from "./shell-word.ts";
 export interface Renaming {
   readonly command: "mv" | "cp";
   readonly does: "moves" | "copies";
-  /** How many files of a folder are in flight. */
-  readonly atOnce: number | Pace;
   one(name: string, to: string, isInFolder: boolean): Promise<void>;
 }
 
@@ -40,7 +38,9 @@ async function folderTo(session: Session, folder: string, to: string, renaming: 
   if (to.startsWith(folder)) throw new CommandError("usage", `${to} is in ${folder} itself, or the same`);
   if (folder.startsWith(to)) await refuseNested(session, folder, folder.slice(to.length));
   let isEmpty = true;
-  await inParallel(listUnder(session, folder), renaming.atOnce, async (record) => {
+  // Moves travel in batches, copies one by one.
+  const atOnce = renaming.command === "mv" ? togetherAtOnce : new Pace();
+  await inParallel(listUnder(session, folder), atOnce, async (record) => {
     const { name } = record;
     isEmpty = false;
     await session.attempt(name, () =>

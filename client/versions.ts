@@ -22,14 +22,16 @@ export interface FolderRevertOptions extends Abortable {
 export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
 
 export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverted, "plannedAt" | "completeSince"> {
-  /** The files that `lost` counts. Nodes of 0.3.0 name none. */
+  /** The files that each sum counts. Older nodes name none. */
+  readonly revertedNames: readonly string[];
+  readonly deletedNames: readonly string[];
   readonly lostNames: readonly string[];
-  /** The files that `busy` counts. Nodes of 0.3.0 name none. */
   readonly busyNames: readonly string[];
 }
 
 export type PurgeSums = Omit<Purged, "next">;
 
+const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
 const namesAtOnce = 16;
 
 /** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
@@ -76,7 +78,7 @@ export class Versions {
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
-    const names = { lostNames: [] as string[], busyNames: [] as string[] };
+    const names: Record<(typeof nameLists)[number], string[]> = { revertedNames: [], deletedNames: [], lostNames: [], busyNames: [] };
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
     for (let after: string | null | undefined; after !== null; ) {
@@ -85,8 +87,7 @@ export class Versions {
       const part = await this.#connection.askJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
       onProgress?.({ ...sums });
-      names.lostNames.push(...(part.lostNames ?? []));
-      names.busyNames.push(...(part.busyNames ?? []));
+      for (const list of nameLists) names[list].push(...(part[list] ?? []));
       const { plannedAt, completeSince } = part;
       times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
       after = part.next;

@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { wholeNumber, withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
-import { Pace } from "../pace.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface CpOptions extends CommonOptions {
@@ -27,7 +26,6 @@ export function addCp(program: Command): void {
       toOtherNames(session, name, to, {
         command: "cp",
         does: "copies",
-        atOnce: new Pace(),
         one: (from, other) => copyOne(session, from, other, options),
       }),
     ),

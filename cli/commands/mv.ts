@@ -3,7 +3,6 @@ import type { Together } from "../../client/index.ts";
 import { failedCondition } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
-import { togetherAtOnce } from "../pace.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface MvOptions extends CommonOptions {
@@ -26,7 +25,6 @@ export function addMv(program: Command): void {
       toOtherNames(session, name, to, {
         command: "mv",
         does: "moves",
-        atOnce: togetherAtOnce,
         one: (from, other, isInFolder) => moveOne(session, isInFolder ? session.together() : session.client(), from, other, options),
       }),
     ),

@@ -96,9 +96,9 @@ function isPublic({ files, list }: PublicFolderJson): boolean {
 }
 
 function tableOf(folders: readonly PublicFolderJson[], output: Output): Promise<readonly string[]> {
-  const { columns } = output.texts;
+  const { columns, everyoneReads: reads } = output.texts;
   return output.table(
-    [columns.folder, columns.address],
-    folders.map(({ folder, name, url }) => [folder, url ?? name]),
+    [columns.folder, columns.address, reads.title],
+    folders.map(({ folder, name, url, files, list }) => [folder, url ?? name, [reads[files], ...(list ? [reads.list] : [])].join(", ")]),
   );
 }

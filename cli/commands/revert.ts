@@ -21,7 +21,17 @@ interface RevertOptions extends CommonOptions {
 
 const kinds = ["reverted", "deleted", "unchanged", "lost", "busy"] as const;
 
-type Words = Texts["reverts"];
+/** Of each kind, so that the question fits on a screen. */
+const namesInQuestion = 5;
+
+interface Report {
+  readonly texts: Texts;
+  readonly to: Date;
+  readonly isPlan: boolean;
+  /** The history is complete only since this time, which is later than `to`. */
+  readonly gap: string | undefined;
+  readonly mostNames: number;
+}
 
 export function addRevert(program: Command): void {
   withCommonOptions(
@@ -134,24 +144,24 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
   const isSure = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
   const gapOf = ({ completeSince }: FolderRevertResult) =>
     !isSure && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
-  const report = (result: Omit<FolderRevertResult, "plannedAt">, words: Words, more: object = {}) => {
+  const report = (result: FolderRevertResult, more: object = {}) => {
     const gap = gapOf(result);
-    output.result({ ...facts, ...result, incomplete: gap !== undefined, ...more }, linesOf(result, to, words, gap, texts));
+    const lines = linesOf(result, { texts, to, isPlan: facts.dryRun, gap, mostNames: Number.POSITIVE_INFINITY });
+    output.result({ ...facts, ...result, incomplete: gap !== undefined, ...more }, lines);
     if (result.busy > 0) session.endAs("conflict");
     if (result.lost > 0 || gap !== undefined) session.endAs("notFound");
   };
   if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw noneUnder(session, prefix);
-  const plannedWords = { ...texts.reverts, ...texts.plannedReverts };
-  if (facts.dryRun) return report(plan, plannedWords);
+  if (facts.dryRun) return report(plan);
   if (plan.deleted > 0 && options.force !== true && canAsk(session)) {
-    const planned = linesOf({ ...plan, lostNames: [], busyNames: [] }, to, plannedWords, gapOf(plan), texts);
+    const planned = linesOf(plan, { texts, to, isPlan: true, gap: gapOf(plan), mostNames: namesInQuestion });
     if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
   }
   // By the node's clock, which stamps the changes: a time from a clock that is slightly ahead would undo nothing.
   const undoTo = new Date((plannedAt === undefined ? Date.now() : Date.parse(plannedAt)) - 1).toISOString();
   // Printed first, so that an interrupted revert can be undone too.
   if (plan.reverted + plan.deleted > 0) output.note(texts.undoRevert(shellWord(prefix || "/"), undoTo));
-  report(await versions.revertFolder({ ...target, to, signal }), texts.reverts, { undoTo });
+  report(await versions.revertFolder({ ...target, to, signal }), { undoTo });
 }
 
 /** A name without `/` at its end is the folder if there is one, and else the file. Deleted ones count. */
@@ -168,18 +178,20 @@ async function targetOf(session: Session, name: string): Promise<{ readonly pref
   return { prefix };
 }
 
-/** `gap`: the history is complete only since then, which is later than `to`. */
-function linesOf(result: FolderRevertResult, to: Date, words: Words, gap: string | undefined, texts: Texts): readonly string[] {
-  const names: Partial<Record<(typeof kinds)[number], readonly string[]>> = { lost: result.lostNames, busy: result.busyNames };
-  // A file that gets its name back counts twice: under that name, and under the later one.
-  const deleted = result.reverted > 0 ? words.laterNames : words.deleted;
+/** Each sum with its files, `mostNames` at most. */
+function linesOf(result: FolderRevertResult, { texts, to, isPlan, gap, mostNames }: Report): readonly string[] {
+  const words = isPlan ? { ...texts.reverts, ...texts.plannedReverts } : texts.reverts;
   const lines = kinds
     .filter((kind) => result[kind] > 0)
-    .flatMap((kind) => [
-      `${result[kind]} ${kind === "deleted" ? deleted : words[kind]}`,
-      ...(names[kind] ?? []).map((name) => `  ${name}`),
-    ]);
-  return [timeText(to.toISOString()), ...lines, ...(gap === undefined ? [] : [texts.historyBegins(timeText(gap))])];
+    .flatMap((kind) => {
+      const names = kind === "unchanged" ? [] : result[`${kind}Names`];
+      const shown = names.length > mostNames ? [...names.slice(0, mostNames), "…"] : names;
+      // A file that gets its name back counts twice: under that name, and under the later one.
+      const sum = kind === "deleted" && result.reverted > 0 ? words.laterNames : words[kind];
+      return [sum(result[kind]), ...shown.map((name) => `  ${name}`)];
+    });
+  const head = words.head(timeText(to.toISOString()));
+  return [head, ...lines, ...(gap === undefined ? [] : [texts.historyBegins(timeText(gap))])];
 }
 
 /** A time where this program runs, or a duration before now. */

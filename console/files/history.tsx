@@ -1,4 +1,5 @@
-import type { FileRecordJson } from "../../client/index.ts";
+import type { FileRecordJson, FileVersion, HistoryEvent } from "../../client/index.ts";
+import { plainText } from "../../client/unseen-marks.ts";
 import { bytes } from "../format.ts";
 import { useAnswer, useAttempt } from "../parts/asking.ts";
 import { ProblemNote } from "../parts/problem-note.tsx";
@@ -10,13 +11,13 @@ import { text } from "../text/text.ts";
 
 const mostShown = 20;
 
-/** What a file was before, as far as its folder keeps it. */
+/** What a file was before, with the moves and deletions of its name, as far as its folder keeps it. */
 export function History({ record: { name, version } }: { readonly record: FileRecordJson }) {
   const { isBusy, error, attempt } = useAttempt();
   const { answer: former = [] } = useAnswer(`${version}`, async (signal) => {
-    const known = client.peek()?.versions.history(name, { signal });
+    const known = client.peek()?.versions.entries(name, { signal });
     const all = known === undefined ? [] : await firstOf(known, mostShown);
-    return all.filter(({ ended }) => ended !== null);
+    return all.filter((each) => "type" in each || each.ended !== null);
   });
   const { history: words } = text.value;
   if (former.length === 0) return null;
@@ -30,20 +31,37 @@ export function History({ record: { name, version } }: { readonly record: FileRe
       <ProblemNote error={error} />
       <ul class="history">
         {former.map((each) => (
-          <li key={each.version}>
-            <Time at={each.since} />
-            <span>{bytes(each.size)}</span>
-            <button
-              type="button"
-              class="button quiet"
-              disabled={isBusy}
-              onClick={() => void attempt(() => bringBack(each.version))}
-            >
-              {words.bringBack}
-            </button>
+          <li key={`${"type" in each ? each.type : ""}${each.version}`}>
+            <Entry entry={each} />
+            {!("type" in each && each.type === "deleted") && (
+              <button
+                type="button"
+                class="button quiet"
+                disabled={isBusy}
+                onClick={() => void attempt(() => bringBack(each.version))}
+              >
+                {words.bringBack}
+              </button>
+            )}
           </li>
         ))}
       </ul>
     </section>
+  );
+}
+
+function Entry({ entry }: { readonly entry: FileVersion | HistoryEvent }) {
+  const { history: words } = text.value;
+  const what = ({ type, name, to }: HistoryEvent) => {
+    if (type === "deleted") return words.deleted;
+    return to === name ? words.restored : words.moved(to && plainText(to));
+  };
+  // A version that was restored is listed by the time at which it began, like the others.
+  const timeOf = ({ name, to, at, since = at }: HistoryEvent) => (to === name ? since : at);
+  return (
+    <>
+      <Time at={"type" in entry ? timeOf(entry) : entry.since} />
+      <span>{"type" in entry ? what(entry) : bytes(entry.size)}</span>
+    </>
   );
 }

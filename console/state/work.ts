@@ -1,5 +1,5 @@
 import { batch, computed, effect, signal } from "@preact/signals";
-import { type DepositoClient, DepositoProblem } from "../../client/index.ts";
+import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../../client/index.ts";
 import { forget } from "./choice.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
 import { noteChange, refreshListing } from "./listing.ts";
@@ -159,7 +159,7 @@ async function* resultsOf(by: DepositoClient, task: Task, targets: AsyncGenerato
     task.type === "remove"
       ? by.removeMany(changes())
       : task.type === "restore"
-        ? inTurn(changes(), ({ name, version }) => by.versions.revert(name, version))
+        ? inTurn(changes(), (file) => restore(by, file))
         : by.editMany(changes());
   // They come in the order in which they were asked for.
   let count = 0;
@@ -173,8 +173,20 @@ async function* resultsOf(by: DepositoClient, task: Task, targets: AsyncGenerato
     yield {
       name: target.name,
       target: record ?? target,
-      problem: isGone && task.type !== "restore" ? undefined : problem,
+      problem: isGone && (task.type === "remove" || task.type === "keep") ? undefined : problem,
     };
+  }
+}
+
+/** An edit gives a record another `version` than the one that its history knows it by; then its bytes identify it. */
+async function restore(by: DepositoClient, { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string }): Promise<FileRecordJson> {
+  try {
+    return await by.versions.revert(name, version);
+  } catch (error) {
+    if (!(error instanceof DepositoProblem) || error.slug !== "file-not-found") throw error;
+    for await (const each of by.versions.history(name))
+      if (each.version < version && `"${each.sha256}"` === ifMatch) return await by.versions.revert(name, each.version);
+    throw error;
   }
 }
 

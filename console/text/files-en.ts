@@ -65,7 +65,7 @@ export const filesEn = {
     tooSmall: "View it to read it.",
     notShown: "This browser cannot show it: download it.",
   },
-  history: { title: "Earlier versions", bringBack: "Bring back" },
+  history: { title: "Earlier versions", bringBack: "Bring back", deleted: "Deleted", restored: "Brought back later", moved: (to: string | undefined) => (to === undefined ? "Moved" : `Moved to ${to}`) },
   deleted: {
     open: "Deleted",
     title: "Deleted files",
@@ -151,8 +151,8 @@ export const filesEn = {
     },
     refused: {
       remove: "Replaced after they had been chosen, and kept:",
-      restore: "Not kept any more:",
-      move: "Not moved: replaced after they had been chosen, or the new name is taken:",
+      restore: "Not brought back: not kept any more, or the file that is there now would be lost:",
+      move: "Not moved: replaced or deleted after they had been chosen, or the new name is taken:",
       keep: "Replaced after they had been chosen, and left as they are:",
     },
   },

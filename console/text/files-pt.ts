@@ -65,7 +65,7 @@ export const filesPt: FilesText = {
     tooSmall: "Veja-o em grande para ler.",
     notShown: "Este navegador não consegue mostrá-lo: baixe-o.",
   },
-  history: { title: "Versões anteriores", bringBack: "Trazer de volta" },
+  history: { title: "Versões anteriores", bringBack: "Trazer de volta", deleted: "Apagado", restored: "Trazida de volta depois", moved: (to) => (to === undefined ? "Movido" : `Movido para ${to}`) },
   deleted: {
     open: "Apagados",
     title: "Arquivos apagados",
@@ -151,8 +151,8 @@ export const filesPt: FilesText = {
     },
     refused: {
       remove: "Substituídos depois de escolhidos, e mantidos:",
-      restore: "Não estão mais guardados:",
-      move: "Não movidos: substituídos depois de escolhidos, ou o novo nome já existe:",
+      restore: "Não voltaram: não estão mais guardados, ou o arquivo que está lá agora se perderia:",
+      move: "Não movidos: substituídos ou apagados depois de escolhidos, ou o novo nome já existe:",
       keep: "Substituídos depois de escolhidos, e deixados como estão:",
     },
   },

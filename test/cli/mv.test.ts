@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { togetherAtOnce } from "../../cli/pace.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { runDeposito } from "../support/run-deposito.ts";
-import { startPerson } from "./support/person.ts";
+import { hold, startPerson } from "./support/person.ts";
 
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
   const { client, run } = await startPerson();
@@ -66,13 +67,38 @@ test("Command line: mv says when it replaced a file", async () => {
 
 test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
   const { api, client, run } = await startPerson();
-  for (let at = 0; at < 20; at++) await client.put(`old/${at}`, "bytes");
+  const files = Array.from({ length: togetherAtOnce + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
+  await Array.fromAsync(client.putMany(files));
   const tried = new Set<string>();
-  api.depot.edit = async ({ name }) => {
-    tried.add(name);
+  api.depot.changeMany = async (_asked, changes) => {
+    for (const { name } of changes) tried.add(name);
     throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
   };
   const { code, stderr } = await run(["mv", "old/", "new/", "--patience", "0"]);
   assert.deepEqual([code, stderr.match(/^error: .*being upgraded/gm)?.length], [6, 1]);
-  assert.ok(tried.size < 20, "only the files that were in flight are tried");
+  assert.ok(tried.size > 0 && tried.size < files.length, "only the files that were in flight are tried");
+});
+
+test("Command line: mv of a folder moves its files in few entries of the log, and reports each", async () => {
+  const { client, run } = await startPerson();
+  const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
+  await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
+  const refused = await run(["mv", "old/", "new/", "--new", "--json"]);
+  const results = refused.stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
+  assert.deepEqual([refused.code, results.length], [5, 49]);
+  assert.match(refused.stderr, /old\/7/);
+  const { version } = await client.stat("new/0");
+  assert.deepEqual(results[0], { name: "old/0", outcome: "moved", to: "new/0", version, replaced: false });
+  assert.ok(new Set(results.map((each) => each.version)).size < 5, "a version is an entry of the log");
+  assert.equal((await run(["mv", "old/", "new/"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
+});
+
+test("Command line: mv of a folder names each locked file, and moves the others", async () => {
+  const person = await startPerson();
+  const { client, run } = person;
+  for (const name of ["old/a", "old/b", "old/c"]) await client.put(name, name);
+  for (const name of ["old/a", "old/c"]) await hold(person, name);
+  const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
+  assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
+  assert.match(stderr, /old\/a stays, under legal hold\n.*old\/c stays/);
 });

@@ -14,7 +14,7 @@ test("Command line: a folder is published with its pages, listed, and private ag
   assert.deepEqual(await client.publicFolders(), [
     { folder: "pages/", name: "site", url: null, files: "all", list: true, ...pages },
   ]);
-  assert.match((await run(["publish"])).stdout, /^pages\/ +site$/m);
+  assert.match((await run(["publish"])).stdout, /^pages\/ +site +all files, the list of names$/m);
   assert.equal((await run(["unpublish", "pages"])).code, 0);
   assert.deepEqual(await client.publicFolders(), []);
   assert.equal((await run(["publish", "/"])).code, 2);
@@ -27,4 +27,15 @@ test("Command line: a public folder is at a host of its own where S3 has a domai
   assert.equal((await client.publish("site/")).url, "https://site.pages.example.org:8443/");
   const dotted = await client.publish("docs/", { name: "docs.v2" });
   assert.equal(dotted.url, "https://s3.example.org:8443/docs.v2/", "no certificate is for two levels");
+});
+
+test("Command line: unpublish names the public folder above that is in its way, and those below that it ends", async () => {
+  const { client, run } = await startPerson();
+  for (const folder of ["site/", "site/docs/", "site2/"]) await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
+  const refused = await run(["unpublish", "site/docs"]);
+  assert.deepEqual([refused.code, refused.stdout], [4, ""]);
+  assert.match(refused.stderr, /hint: deposito unpublish site\/ /);
+  const { code, stdout } = await run(["unpublish", "site"]);
+  assert.deepEqual([code, stdout], [0, "site/\nalso unpublished  site/docs/\n"]);
+  assert.deepEqual((await client.publicFolders()).map(({ folder }) => folder), ["site2/"]);
 });

@@ -14,6 +14,7 @@ async function startWithVersions() {
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   return {
     ...person,
+    clock,
     /** A time after all changes so far, and before all later ones. */
     mark(): string {
       clock.advance(1000);
@@ -51,7 +52,7 @@ test("revert: --as-of of a file reverts it, and no file whose name only begins w
   const then = mark();
   for (const name of ["a", "a.txt"]) await client.put(name, "new");
   await client.remove("gone");
-  assert.match((await run(["revert", "a", "--as-of", then, "--dry-run"])).stdout, /\n1 files would be reverted\n$/);
+  assert.match((await run(["revert", "a", "--as-of", then, "--dry-run"])).stdout, /^would revert to .+:\n1 file would be reverted\n  a\n$/);
   assert.deepEqual(await contents(), { a: "new", "a.txt": "new" });
   for (const name of ["a", "gone"]) assert.equal((await run(["revert", name, "--as-of", then])).code, 0);
   assert.deepEqual(await contents(), { a: "old", "a.txt": "new", gone: "old" });
@@ -91,7 +92,7 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
       environment,
       folder: temporaryFolder(t),
     });
-    await terminal.see("1 later files would be deleted");
+    await terminal.see("1 later file would be deleted");
     await terminal.see("(y/N)");
     terminal.enter(answer);
     assert.deepEqual([await terminal.exited, await contents()], [0, left]);
@@ -106,4 +107,81 @@ test("revert: --as-of of a file names the way out where the node does not know i
   const { code, stderr } = await run(["revert", "a", "--as-of", "1h"]);
   assert.equal(code, 1);
   assert.match(stderr, /too old .*\nhint: deposito history a /);
+});
+
+test("revert: --as-of undoes renames, and names the files without calling a rename a deletion", async () => {
+  const { client, run, mark, contents } = await startWithVersions();
+  await client.put("d/plan", "plan");
+  const then = mark();
+  await client.move("d/plan", "d/plna");
+  mark();
+  const { code, stdout } = await run(["revert", "d/", "--as-of", then]);
+  assert.deepEqual([code, await contents()], [0, { "d/plan": "plan" }]);
+  assert.match(stdout, /^reverted to .+:\n1 file is what it was\n {2}d\/plan\n/);
+  assert.doesNotMatch(stdout, /deleted/);
+});
+
+test("revert: --as-of names the files that it cannot restore, and so does a dry run", async () => {
+  const { client, run, mark } = await startWithVersions();
+  for (const name of ["d/kept", "d/purged"]) await client.put(name, "old");
+  const then = mark();
+  for (const name of ["d/kept", "d/purged"]) await client.put(name, "new");
+  await client.versions.remove("d/purged");
+  const dry = await run(["revert", "d/", "--as-of", then, "--dry-run"]);
+  assert.equal(dry.code, 3);
+  assert.match(dry.stdout, /1 file stays as it is: .*\n {2}d\/purged\n$/);
+  const { code, stdout } = await run(["revert", "d/", "--as-of", then, "--json"]);
+  assert.equal(code, 3);
+  assert.partialDeepStrictEqual(JSON.parse(stdout), { revertedNames: ["d/kept"], lostNames: ["d/purged"], incomplete: false });
+});
+
+test("revert: --as-of a time before the history begins fails for a folder, but not for a file that is unchanged", async () => {
+  const { clock, client, run, mark } = await startWithVersions();
+  await client.put("d/a", "old");
+  const then = mark();
+  clock.advance(60_000);
+  await client.rules.set({ folder: "", keepVersionsDays: 30 / 86_400 });
+  for (const more of [["--dry-run"], []]) {
+    const { code, stdout } = await run(["revert", "d/", "--as-of", then, ...more]);
+    assert.equal(code, 3);
+    assert.match(stdout, /the history is complete only since/);
+  }
+  assert.equal((await run(["revert", "d/a", "--as-of", then])).code, 0);
+});
+
+test("revert: without a version it takes what the name had last, also after a move or a revert", async () => {
+  const { client, run, contents } = await startWithVersions();
+  for (const text of ["older", "last"]) await client.put("log", text);
+  await client.move("log", "log.1");
+  assert.match((await run(["revert", "log", "--dry-run"])).stdout, /^would revert log to version \d+ \(4 B\)\n$/);
+  assert.deepEqual([(await run(["revert", "log"])).code, await contents()], [0, { log: "last", "log.1": "last" }]);
+  await client.remove("log");
+  for (const text of ["last", "older", "last"]) {
+    assert.equal((await run(["revert", "log"])).code, 0);
+    assert.equal((await contents())["log"], text);
+  }
+});
+
+test("revert: it takes no older version in place of one that was moved and is gone", async () => {
+  const { client, run, contents } = await startWithVersions();
+  for (const text of ["older", "last"]) await client.put("a", text);
+  await client.move("a", "b");
+  await run(["rm", "--forever", "b"]);
+  const { code, stderr } = await run(["revert", "a"]);
+  assert.deepEqual([code, await contents()], [3, {}]);
+  assert.match(stderr, /of a was moved, and is not kept any more/);
+});
+
+test("history: shows moves and deletions between the versions, and with --json only the versions", async () => {
+  const { client, run } = await startWithVersions();
+  await client.put("a", "1");
+  await client.remove("a");
+  await client.put("a", "22");
+  await client.move("a", "b");
+  await client.put("a", "333");
+  const rows = (await run(["history", "a"])).stdout.trimEnd().split("\n").slice(1);
+  const expected = [/3 B +now/, /moved .* to b/, /^ *- .* removed/, /1 B +removed/];
+  assert.deepEqual(rows.map((row, at) => expected[at]?.test(row)), [true, true, true, true], rows.join("\n"));
+  const lines = (await run(["history", "a", "--json"])).stdout.trimEnd().split("\n");
+  assert.deepEqual(lines.map((line) => JSON.parse(line).size), [3, 1]);
 });

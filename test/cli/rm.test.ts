@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "./support/person.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { hold, startPerson } from "./support/person.ts";
 
 /** A client that keeps versions. Each of `deleted` was deposited and removed. */
 async function startWithDeleted(...deleted: readonly string[]) {
@@ -42,4 +43,29 @@ test("rm: --forever --if-match keeps the versions of a file that does not match"
   assert.notEqual((await run(["rm", "--forever", "--if-match", "other", "docs/a"])).code, 0);
   await run(["rm", "-rf", "--forever", "--if-match", "other", "docs/"]);
   assert.deepEqual(await versions(), ["docs/a"]);
+});
+
+for (const hasPurges of [true, false])
+  test(`rm: -r --forever names the locked versions that stay, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
+    const person = await startWithDeleted("docs/gone");
+    const { api, client, run, versions } = person;
+    for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
+    await hold(person, "docs/held");
+    const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
+    api.depot.versions = { ...api.depot.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
+    const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
+    assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
+    assert.match(stderr, /^error: version \d+ of docs\/held stays, under legal hold\n$/);
+    assert.deepEqual(stdout.match(/docs\/\w+/g), ["docs/held", "docs/here", "docs/gone"]);
+  });
+
+test("rm: -r --forever keeps the history of a file that was replaced meanwhile", async () => {
+  const { api, client, run, versions } = await startWithDeleted("docs/gone");
+  for (const name of ["docs/busy", "docs/here"]) await client.put(name, "one");
+  const changeMany = api.depot.changeMany.bind(api.depot);
+  api.depot.changeMany = async (...args) => {
+    await client.put("docs/busy", "two");
+    return await changeMany(...args);
+  };
+  assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [5, ["docs/busy"]]);
 });

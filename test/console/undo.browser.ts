@@ -69,6 +69,28 @@ test("Console: many files and folders at once", async (t) => {
     assert.deepEqual(await left(), names);
   });
 
+  await t.test("come back after an edit, and those that do not are named", async () => {
+    await client.edit("docs/old/b.txt", { description: "edited" });
+    await removeOld();
+    await dialog.getByRole("button", { name: "Delete" }).click();
+    await page.getByText("2 of 2 deleted").waitFor();
+    await client.versions.remove("docs/old/c.txt");
+    await page.getByRole("button", { name: "Undo" }).click();
+    await page.getByText("1 of 2 brought back").waitFor();
+    await page.getByRole("list", { name: "Not brought back" }).getByText("docs/old/c.txt").waitFor();
+  });
+
+  await t.test("show their moves and deletions in the history", async () => {
+    await page.goto(`${api}/console#/files/docs/old/`);
+    await page.getByRole("link", { name: "b.txt" }).click();
+    const history = page.locator(".history");
+    await history.getByText("Moved to archive/old/b.txt").waitFor();
+    assert.equal(await history.getByText("Deleted").count(), 2);
+    await visitor.assertAccessible();
+    await page.screenshot({ path: "/tmp/tools-prof/history.png" }); // SHOT
+    await page.keyboard.press("Escape");
+  });
+
   await t.test("are found by their names, in all folders below", async () => {
     await page.getByRole("link", { name: "All files" }).click();
     await page.getByLabel("Search names").fill("OLD");
