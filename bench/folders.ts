@@ -23,7 +23,9 @@ const usage = `node bench/folders.ts [--files COUNT] [--commands] [--undo]
   --commands   only the commands of deposito
   --undo       with the undo history that deposito init and deposito dev set up
 `;
-const { values } = readOptions(usage, { options: { files: { type: "string" }, commands: { type: "boolean" }, undo: { type: "boolean" } } });
+const { values } = readOptions(usage, {
+  options: { files: { type: "string" }, commands: { type: "boolean" }, undo: { type: "boolean" } },
+});
 const count = Number(values.files ?? 10_000);
 const perFolder = 100;
 /** The pause after a step, so that its rest does not count for the next one. */

@@ -28,7 +28,12 @@ const usage = `npm run bench [-- --against DIR] [--s3] [--only REGEXP] [--quick]
   --quick         one round of a second each
 `;
 const { values } = readOptions(usage, {
-  options: { against: { type: "string" }, s3: { type: "boolean" }, only: { type: "string" }, quick: { type: "boolean" } },
+  options: {
+    against: { type: "string" },
+    s3: { type: "boolean" },
+    only: { type: "string" },
+    quick: { type: "boolean" },
+  },
 });
 const [rounds, seconds] = values.quick === true ? [1, 1] : [5, 3];
 /** The pause after a load, so that its rest does not count for the next one. */
@@ -64,7 +69,10 @@ function chosenSystems(): readonly Start[] {
   const own: Start = (processes) => startDeposito("deposito", here, processes);
   if (against !== undefined) {
     const start = s3 === true ? startDepositoS3 : startDeposito;
-    return [(processes) => start("deposito", here, processes), (processes) => start(against, resolve(against), processes)];
+    return [
+      (processes) => start("deposito", here, processes),
+      (processes) => start(against, resolve(against), processes),
+    ];
   }
   if (s3 === true) return [own, (processes) => startDepositoS3("deposito", here, processes)];
   const isInstalled = (command: string) => spawnSync(command, ["version"]).error === undefined;

@@ -3,9 +3,9 @@ import type { FileVersion } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
 import { isForbidden, unlessMissing } from "./found-name.ts";
 import { inParallel } from "./in-parallel.ts";
+import { lockText } from "./lock-text.ts";
 import { Pace } from "./pace.ts";
 import type { Session } from "./session.ts";
-import { lockText } from "./lock-text.ts";
 
 interface Purge {
   /** The newest version that the user was asked about. */

@@ -46,7 +46,9 @@ export const historyEvent = z
     }),
     at: time,
     since: time.optional().meta({ description: "Of `moved`: when the name got that content" }),
-    to: z.string().optional().meta({ description: "Of `moved`: the name that it went to, if the key may see that; `name` itself if it was restored" }),
+    to: z.string().optional().meta({
+      description: "Of `moved`: the name that it went to, if the key may see that; `name` itself if it was restored",
+    }),
   })
   .meta({ id: "HistoryEvent" });
 export type HistoryEvent = z.infer<typeof historyEvent>;

@@ -16,7 +16,15 @@ export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./folder-rules.t
 export type { FileVersion, HistoryEvent } from "./former-versions.ts";
 export type { CommonPrefix } from "./listing.ts";
 export type { FileToPut } from "./many/archive-of.ts";
-export type { EditOptions, EditResult, FileToEdit, FileToRemove, Moved, MoveOptions, RemovalResult } from "./many/change-many.ts";
+export type {
+  EditOptions,
+  EditResult,
+  FileToEdit,
+  FileToRemove,
+  Moved,
+  MoveOptions,
+  RemovalResult,
+} from "./many/change-many.ts";
 export type { FileToGet, GetResult } from "./many/get-many.ts";
 export type { Many } from "./many/in-groups.ts";
 export type { PutManyOptions, PutResult } from "./many/put-many.ts";

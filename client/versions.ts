@@ -78,7 +78,12 @@ export class Versions {
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
-    const names: Record<(typeof nameLists)[number], string[]> = { revertedNames: [], deletedNames: [], lostNames: [], busyNames: [] };
+    const names: Record<(typeof nameLists)[number], string[]> = {
+      revertedNames: [],
+      deletedNames: [],
+      lostNames: [],
+      busyNames: [],
+    };
     const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
     const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
     for (let after: string | null | undefined; after !== null; ) {

@@ -22,7 +22,7 @@ export function addHistory(program: Command): void {
       .summary("show what a file was before")
       .description(
         "Lists the versions of a file, its moves and its deletions, the newest first; --json has only the versions.\n" +
- "A name that ends with / stands for the versions in that folder.\n" +
+          "A name that ends with / stands for the versions in that folder.\n" +
           "They are kept where a rule says so (deposito rule). deposito revert brings one back.",
       )
       .option("--deleted", "of a folder: only files that were deleted"),
@@ -72,7 +72,10 @@ function versionCells(entry: FileVersion, texts: Texts): readonly (string | numb
 }
 
 /** A deletion shows no version, because it cannot be read or reverted to. */
-function eventCells({ type, name, version, at, since = at, to }: HistoryEvent, texts: Texts): readonly (string | number)[] {
+function eventCells(
+  { type, name, version, at, since = at, to }: HistoryEvent,
+  texts: Texts,
+): readonly (string | number)[] {
   const time = timeText(at);
   if (type === "deleted") return ["-", time, texts.outcomes.removed, "-", "-"];
   const moved = to === undefined ? `${texts.outcomes.moved} ${time}` : texts.movedTo(time, to);

@@ -25,13 +25,20 @@ export function addMv(program: Command): void {
       toOtherNames(session, name, to, {
         command: "mv",
         does: "moves",
-        one: (from, other, isInFolder) => moveOne(session, isInFolder ? session.together() : session.client(), from, other, options),
+        one: (from, other, isInFolder) =>
+          moveOne(session, isInFolder ? session.together() : session.client(), from, other, options),
       }),
     ),
   );
 }
 
-async function moveOne(session: Session, client: Pick<Together, "move">, name: string, to: string, options: MvOptions): Promise<void> {
+async function moveOne(
+  session: Session,
+  client: Pick<Together, "move">,
+  name: string,
+  to: string,
+  options: MvOptions,
+): Promise<void> {
   const { output, signal } = session;
   const { outcomes } = output.texts;
   const move = (overwrite: boolean | undefined) => client.move(name, to, { overwrite, signal });

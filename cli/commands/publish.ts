@@ -74,13 +74,16 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   await client.unpublish(folder, { signal }).catch((error: unknown) => {
     if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
     const above = before.findLast((each) => each !== folder && folder.startsWith(each) && error.detail.includes(each));
-    throw above === undefined ? error : new CommandError("refused", error.detail, texts.unpublishAbove(shellWord(above)));
+    throw above === undefined
+      ? error
+      : new CommandError("refused", error.detail, texts.unpublishAbove(shellWord(above)));
   });
   // A node of an earlier release ends only the folder's own publication.
   const left = (await published()).filter((each) => each.startsWith(folder));
   const ended = before.filter((each) => each !== folder && each.startsWith(folder) && !left.includes(each));
   output.result({ folder, published: false, ended }, [folder, ...ended.map(texts.unpublishedBelow)]);
-  for (const each of left) session.fail(new CommandError("conflict", texts.stillPublic(each), texts.unpublishAbove(shellWord(each))));
+  for (const each of left)
+    session.fail(new CommandError("conflict", texts.stillPublic(each), texts.unpublishAbove(shellWord(each))));
 }
 
 /** @throws {CommandError} `usage` */
@@ -99,6 +102,10 @@ function tableOf(folders: readonly PublicFolderJson[], output: Output): Promise<
   const { columns, everyoneReads: reads } = output.texts;
   return output.table(
     [columns.folder, columns.address, reads.title],
-    folders.map(({ folder, name, url, files, list }) => [folder, url ?? name, [reads[files], ...(list ? [reads.list] : [])].join(", ")]),
+    folders.map(({ folder, name, url, files, list }) => [
+      folder,
+      url ?? name,
+      [reads[files], ...(list ? [reads.list] : [])].join(", "),
+    ]),
   );
 }

@@ -121,7 +121,11 @@ async function movedContent(session: Session, { name, version, at, since = at }:
   const { output, signal } = session;
   const found = await unlessMissing(session.client().get(name, { version, signal }));
   if (found === undefined)
-    throw new CommandError("notFound", output.texts.movedAndGone(name, version), output.texts.noRevertOfFileHint(shellWord(name)));
+    throw new CommandError(
+      "notFound",
+      output.texts.movedAndGone(name, version),
+      output.texts.noRevertOfFileHint(shellWord(name)),
+    );
   await found.stream.cancel();
   const { size, sha256, contentType } = found;
   return { name, version, size, sha256, contentType, since, ended: "moved", endedAt: at, keptUntil: null };
@@ -165,7 +169,10 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
 }
 
 /** A name without `/` at its end is the folder if there is one, and else the file. Deleted ones count. */
-async function targetOf(session: Session, name: string): Promise<{ readonly prefix: string; readonly exact?: true; readonly hasFile?: boolean }> {
+async function targetOf(
+  session: Session,
+  name: string,
+): Promise<{ readonly prefix: string; readonly exact?: true; readonly hasFile?: boolean }> {
   const { output, signal } = session;
   const prefix = /^\.?\/?$/.test(name) ? "" : name.replace(/\/?$/, "/");
   const client = session.client();
@@ -173,7 +180,8 @@ async function targetOf(session: Session, name: string): Promise<{ readonly pref
   const isFolder =
     (await client.page({ prefix, limit: 1, signal })).records.length > 0 ||
     (await hasAny(client.versions.list({ prefix, signal })));
-  if (!isFolder) return { prefix: name, exact: true, hasFile: (await unlessMissing(client.stat(name, { signal }))) !== undefined };
+  if (!isFolder)
+    return { prefix: name, exact: true, hasFile: (await unlessMissing(client.stat(name, { signal }))) !== undefined };
   output.note(output.texts.revertsFolderOnly(shellWord(name)));
   return { prefix };
 }

@@ -161,11 +161,15 @@ export const english = {
   wouldRevert: (name: string, version: string, replaced?: string) =>
     `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
   plannedReverts: {
- head: (time: string) => `would revert to ${time}:`,
- reverted: (count: number) => (count === 1 ? "1 file would be reverted" : `${count} files would be reverted`),
- deleted: (count: number) => (count === 1 ? "1 later file would be deleted" : `${count} later files would be deleted`),
- laterNames: (count: number) => (count === 1 ? "1 later name would go (a renamed file gets its name back; a new one stays in the history)" : `${count} later names would go (renamed files get their names back; new ones stay in the history)`),
-},
+    head: (time: string) => `would revert to ${time}:`,
+    reverted: (count: number) => (count === 1 ? "1 file would be reverted" : `${count} files would be reverted`),
+    deleted: (count: number) =>
+      count === 1 ? "1 later file would be deleted" : `${count} later files would be deleted`,
+    laterNames: (count: number) =>
+      count === 1
+        ? "1 later name would go (a renamed file gets its name back; a new one stays in the history)"
+        : `${count} later names would go (renamed files get their names back; new ones stay in the history)`,
+  },
   historyBegins: (time: string) =>
     `the history is complete only since ${time}: files that were deleted before may be missing, and cannot be named`,
   movedAndGone: (name: string, version: number) =>
@@ -182,14 +186,23 @@ export const english = {
   revertsFolderOnly: (name: string) =>
     `${name} is a folder and a file; this is for the folder. For the file: deposito revert ${name} --to VERSION`,
   reverts: {
- head: (time: string) => `reverted to ${time}:`,
- reverted: (count: number) => (count === 1 ? "1 file is what it was" : `${count} files are what they were`),
- deleted: (count: number) => (count === 1 ? "1 later file is deleted" : `${count} later files are deleted`),
- laterNames: (count: number) => (count === 1 ? "1 later name is gone (a renamed file has its name back; a new one stays in the history)" : `${count} later names are gone (renamed files have their names back; new ones stay in the history)`),
- unchanged: (count: number) => (count === 1 ? "1 file is unchanged" : `${count} files are unchanged`),
- lost: (count: number) => (count === 1 ? "1 file stays as it is: what it was is not kept any more, or what it is would be lost" : `${count} files stay as they are: what they were is not kept any more, or what they are would be lost`),
- busy: (count: number) => (count === 1 ? "1 file stays, because it changed meanwhile" : `${count} files stay, because they changed meanwhile`),
-},
+    head: (time: string) => `reverted to ${time}:`,
+    reverted: (count: number) => (count === 1 ? "1 file is what it was" : `${count} files are what they were`),
+    deleted: (count: number) => (count === 1 ? "1 later file is deleted" : `${count} later files are deleted`),
+    laterNames: (count: number) =>
+      count === 1
+        ? "1 later name is gone (a renamed file has its name back; a new one stays in the history)"
+        : `${count} later names are gone (renamed files have their names back; new ones stay in the history)`,
+    unchanged: (count: number) => (count === 1 ? "1 file is unchanged" : `${count} files are unchanged`),
+    lost: (count: number) =>
+      count === 1
+        ? "1 file stays as it is: what it was is not kept any more, or what it is would be lost"
+        : `${count} files stay as they are: what they were is not kept any more, or what they are would be lost`,
+    busy: (count: number) =>
+      count === 1
+        ? "1 file stays, because it changed meanwhile"
+        : `${count} files stay, because they changed meanwhile`,
+  },
   everyoneReads: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
   sinceMade: "when it was made",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },

@@ -158,11 +158,15 @@ export const portuguese: Texts = {
   wouldRevert: (name, version, replaced) =>
     `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
   plannedReverts: {
- head: (time) => `voltaria a ${time}:`,
- reverted: (count) => (count === 1 ? "1 arquivo seria restaurado" : `${count} arquivos seriam restaurados`),
- deleted: (count) => (count === 1 ? "1 arquivo posterior seria apagado" : `${count} arquivos posteriores seriam apagados`),
- laterNames: (count) => (count === 1 ? "1 nome posterior sairia (um arquivo renomeado volta ao seu nome; um novo fica no histórico)" : `${count} nomes posteriores sairiam (arquivos renomeados voltam aos seus nomes; os novos ficam no histórico)`),
-},
+    head: (time) => `voltaria a ${time}:`,
+    reverted: (count) => (count === 1 ? "1 arquivo seria restaurado" : `${count} arquivos seriam restaurados`),
+    deleted: (count) =>
+      count === 1 ? "1 arquivo posterior seria apagado" : `${count} arquivos posteriores seriam apagados`,
+    laterNames: (count) =>
+      count === 1
+        ? "1 nome posterior sairia (um arquivo renomeado volta ao seu nome; um novo fica no histórico)"
+        : `${count} nomes posteriores sairiam (arquivos renomeados voltam aos seus nomes; os novos ficam no histórico)`,
+  },
   historyBegins: (time) =>
     `o histórico só é completo desde ${time}: podem faltar arquivos apagados antes, cujos nomes não se sabem`,
   movedAndGone: (name, version) =>
@@ -179,15 +183,31 @@ export const portuguese: Texts = {
   revertsFolderOnly: (name) =>
     `${name} é uma pasta e um arquivo; isto vale para a pasta. Para o arquivo: deposito revert ${name} --to VERSÃO`,
   reverts: {
- head: (time) => `voltou a ${time}:`,
- reverted: (count) => (count === 1 ? "1 arquivo é o que era" : `${count} arquivos são o que eram`),
- deleted: (count) => (count === 1 ? "1 arquivo posterior foi apagado" : `${count} arquivos posteriores foram apagados`),
- laterNames: (count) => (count === 1 ? "1 nome posterior saiu (um arquivo renomeado voltou ao seu nome; um novo fica no histórico)" : `${count} nomes posteriores saíram (arquivos renomeados voltaram aos seus nomes; os novos ficam no histórico)`),
- unchanged: (count) => (count === 1 ? "1 arquivo sem mudança" : `${count} arquivos sem mudança`),
- lost: (count) => (count === 1 ? "1 arquivo fica como está: o que era não está mais guardado, ou o que é se perderia" : `${count} arquivos ficam como estão: o que eram não está mais guardado, ou o que são se perderia`),
- busy: (count) => (count === 1 ? "1 arquivo fica, porque mudou nesse meio-tempo" : `${count} arquivos ficam, porque mudaram nesse meio-tempo`),
-},
-  everyoneReads: { title: "público", all: "todos os arquivos", some: "alguns arquivos", none: "nenhum arquivo", list: "a lista de nomes" },
+    head: (time) => `voltou a ${time}:`,
+    reverted: (count) => (count === 1 ? "1 arquivo é o que era" : `${count} arquivos são o que eram`),
+    deleted: (count) =>
+      count === 1 ? "1 arquivo posterior foi apagado" : `${count} arquivos posteriores foram apagados`,
+    laterNames: (count) =>
+      count === 1
+        ? "1 nome posterior saiu (um arquivo renomeado voltou ao seu nome; um novo fica no histórico)"
+        : `${count} nomes posteriores saíram (arquivos renomeados voltaram aos seus nomes; os novos ficam no histórico)`,
+    unchanged: (count) => (count === 1 ? "1 arquivo sem mudança" : `${count} arquivos sem mudança`),
+    lost: (count) =>
+      count === 1
+        ? "1 arquivo fica como está: o que era não está mais guardado, ou o que é se perderia"
+        : `${count} arquivos ficam como estão: o que eram não está mais guardado, ou o que são se perderia`,
+    busy: (count) =>
+      count === 1
+        ? "1 arquivo fica, porque mudou nesse meio-tempo"
+        : `${count} arquivos ficam, porque mudaram nesse meio-tempo`,
+  },
+  everyoneReads: {
+    title: "público",
+    all: "todos os arquivos",
+    some: "alguns arquivos",
+    none: "nenhum arquivo",
+    list: "a lista de nomes",
+  },
   sinceMade: "quando foi feita",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },
   memberships: {

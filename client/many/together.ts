@@ -4,7 +4,15 @@ import { type DepositByDigest, depositsByDigest } from "../deposit-by-digest.ts"
 import type { Source } from "../source.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./archive-of.ts";
-import { type EditOptions, type FileToEdit, type FileToRemove, ManyChanges, type Moved, type MoveOptions, type Removal } from "./change-many.ts";
+import {
+  type EditOptions,
+  type FileToEdit,
+  type FileToRemove,
+  ManyChanges,
+  type Moved,
+  type MoveOptions,
+  type Removal,
+} from "./change-many.ts";
 import { Gathered } from "./gathered.ts";
 import { type FileToGet, ManyGets, type WholeFile } from "./get-many.ts";
 import { ManyPuts } from "./put-many.ts";

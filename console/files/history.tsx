@@ -17,7 +17,8 @@ export function History({ record: { name, version } }: { readonly record: FileRe
   const { answer: former = [] } = useAnswer(`${version}`, async (signal) => {
     const known = client.peek()?.versions.entries(name, { signal });
     const all = known === undefined ? [] : await firstOf(known, mostShown);
-    return all.filter((each) => "type" in each || each.ended !== null);
+    // A version that was restored under this name is listed at its later place, or is the file itself.
+    return all.filter((each) => ("type" in each ? each.to !== name : each.ended !== null));
   });
   const { history: words } = text.value;
   if (former.length === 0) return null;
@@ -52,15 +53,10 @@ export function History({ record: { name, version } }: { readonly record: FileRe
 
 function Entry({ entry }: { readonly entry: FileVersion | HistoryEvent }) {
   const { history: words } = text.value;
-  const what = ({ type, name, to }: HistoryEvent) => {
-    if (type === "deleted") return words.deleted;
-    return to === name ? words.restored : words.moved(to && plainText(to));
-  };
-  // A version that was restored is listed by the time at which it began, like the others.
-  const timeOf = ({ name, to, at, since = at }: HistoryEvent) => (to === name ? since : at);
+  const what = ({ type, to }: HistoryEvent) => (type === "deleted" ? words.deleted : words.moved(to && plainText(to)));
   return (
     <>
-      <Time at={"type" in entry ? timeOf(entry) : entry.since} />
+      <Time at={"type" in entry ? entry.at : entry.since} />
       <span>{"type" in entry ? what(entry) : bytes(entry.size)}</span>
     </>
   );

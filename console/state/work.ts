@@ -179,7 +179,10 @@ async function* resultsOf(by: DepositoClient, task: Task, targets: AsyncGenerato
 }
 
 /** An edit gives a record another `version` than the one that its history knows it by; then its bytes identify it. */
-async function restore(by: DepositoClient, { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string }): Promise<FileRecordJson> {
+async function restore(
+  by: DepositoClient,
+  { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
+): Promise<FileRecordJson> {
   try {
     return await by.versions.revert(name, version);
   } catch (error) {

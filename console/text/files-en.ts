@@ -65,7 +65,12 @@ export const filesEn = {
     tooSmall: "View it to read it.",
     notShown: "This browser cannot show it: download it.",
   },
-  history: { title: "Earlier versions", bringBack: "Bring back", deleted: "Deleted", restored: "Brought back later", moved: (to: string | undefined) => (to === undefined ? "Moved" : `Moved to ${to}`) },
+  history: {
+    title: "Earlier versions",
+    bringBack: "Bring back",
+    deleted: "Deleted",
+    moved: (to: string | undefined) => (to === undefined ? "Moved" : `Moved to ${to}`),
+  },
   deleted: {
     open: "Deleted",
     title: "Deleted files",

@@ -65,7 +65,12 @@ export const filesPt: FilesText = {
     tooSmall: "Veja-o em grande para ler.",
     notShown: "Este navegador não consegue mostrá-lo: baixe-o.",
   },
-  history: { title: "Versões anteriores", bringBack: "Trazer de volta", deleted: "Apagado", restored: "Trazida de volta depois", moved: (to) => (to === undefined ? "Movido" : `Movido para ${to}`) },
+  history: {
+    title: "Versões anteriores",
+    bringBack: "Trazer de volta",
+    deleted: "Apagado",
+    moved: (to) => (to === undefined ? "Movido" : `Movido para ${to}`),
+  },
   deleted: {
     open: "Apagados",
     title: "Arquivos apagados",

@@ -84,7 +84,10 @@ test("Command line: mv of a folder moves its files in few entries of the log, an
   const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
   await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
   const refused = await run(["mv", "old/", "new/", "--new", "--json"]);
-  const results = refused.stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
+  const results = refused.stdout
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
   assert.deepEqual([refused.code, results.length], [5, 49]);
   assert.match(refused.stderr, /old\/7/);
   const { version } = await client.stat("new/0");

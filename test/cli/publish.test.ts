@@ -31,11 +31,15 @@ test("Command line: a public folder is at a host of its own where S3 has a domai
 
 test("Command line: unpublish names the public folder above that is in its way, and those below that it ends", async () => {
   const { client, run } = await startPerson();
-  for (const folder of ["site/", "site/docs/", "site2/"]) await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
+  for (const folder of ["site/", "site/docs/", "site2/"])
+    await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
   const refused = await run(["unpublish", "site/docs"]);
   assert.deepEqual([refused.code, refused.stdout], [4, ""]);
   assert.match(refused.stderr, /hint: deposito unpublish site\/ /);
   const { code, stdout } = await run(["unpublish", "site"]);
   assert.deepEqual([code, stdout], [0, "site/\nalso unpublished  site/docs/\n"]);
-  assert.deepEqual((await client.publicFolders()).map(({ folder }) => folder), ["site2/"]);
+  assert.deepEqual(
+    (await client.publicFolders()).map(({ folder }) => folder),
+    ["site2/"],
+  );
 });

@@ -52,7 +52,10 @@ test("revert: --as-of of a file reverts it, and no file whose name only begins w
   const then = mark();
   for (const name of ["a", "a.txt"]) await client.put(name, "new");
   await client.remove("gone");
-  assert.match((await run(["revert", "a", "--as-of", then, "--dry-run"])).stdout, /^would revert to .+:\n1 file would be reverted\n  a\n$/);
+  assert.match(
+    (await run(["revert", "a", "--as-of", then, "--dry-run"])).stdout,
+    /^would revert to .+:\n1 file would be reverted\n  a\n$/,
+  );
   assert.deepEqual(await contents(), { a: "new", "a.txt": "new" });
   for (const name of ["a", "gone"]) assert.equal((await run(["revert", name, "--as-of", then])).code, 0);
   assert.deepEqual(await contents(), { a: "old", "a.txt": "new", gone: "old" });
@@ -132,7 +135,11 @@ test("revert: --as-of names the files that it cannot restore, and so does a dry 
   assert.match(dry.stdout, /1 file stays as it is: .*\n {2}d\/purged\n$/);
   const { code, stdout } = await run(["revert", "d/", "--as-of", then, "--json"]);
   assert.equal(code, 3);
-  assert.partialDeepStrictEqual(JSON.parse(stdout), { revertedNames: ["d/kept"], lostNames: ["d/purged"], incomplete: false });
+  assert.partialDeepStrictEqual(JSON.parse(stdout), {
+    revertedNames: ["d/kept"],
+    lostNames: ["d/purged"],
+    incomplete: false,
+  });
 });
 
 test("revert: --as-of a time before the history begins fails for a folder, but not for a file that is unchanged", async () => {
@@ -181,7 +188,14 @@ test("history: shows moves and deletions between the versions, and with --json o
   await client.put("a", "333");
   const rows = (await run(["history", "a"])).stdout.trimEnd().split("\n").slice(1);
   const expected = [/3 B +now/, /moved .* to b/, /^ *- .* removed/, /1 B +removed/];
-  assert.deepEqual(rows.map((row, at) => expected[at]?.test(row)), [true, true, true, true], rows.join("\n"));
+  assert.deepEqual(
+    rows.map((row, at) => expected[at]?.test(row)),
+    [true, true, true, true],
+    rows.join("\n"),
+  );
   const lines = (await run(["history", "a", "--json"])).stdout.trimEnd().split("\n");
-  assert.deepEqual(lines.map((line) => JSON.parse(line).size), [3, 1]);
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line).size),
+    [3, 1],
+  );
 });

@@ -78,6 +78,7 @@ test("Console: many files and folders at once", async (t) => {
     await page.getByRole("button", { name: "Undo" }).click();
     await page.getByText("1 of 2 brought back").waitFor();
     await page.getByRole("list", { name: "Not brought back" }).getByText("docs/old/c.txt").waitFor();
+    for (const complaint of visitor.complaints.splice(0)) assert.match(complaint, /status of 404/);
   });
 
   await t.test("show their moves and deletions in the history", async () => {
@@ -87,7 +88,6 @@ test("Console: many files and folders at once", async (t) => {
     await history.getByText("Moved to archive/old/b.txt").waitFor();
     assert.equal(await history.getByText("Deleted").count(), 2);
     await visitor.assertAccessible();
-    await page.screenshot({ path: "/tmp/tools-prof/history.png" }); // SHOT
     await page.keyboard.press("Escape");
   });
 

@@ -1,4 +1,5 @@
 import { DepositoClient } from "../../../client/index.ts";
+import { parseFileName } from "../../../node/catalog/names.ts";
 import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
 import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 
@@ -16,4 +17,11 @@ export async function startPerson(settings: ApiSettings = {}): Promise<Person> {
   const environment = environmentOf([endpoint], api.client);
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
   return { api, client, environment, run: (args, where) => runDeposito(args, environment, where) };
+}
+
+/** Puts a file under legal hold, which only S3 has a request for. */
+export async function hold({ api }: Person, name: string): Promise<void> {
+  const grant = await api.depot.authenticate(api.client);
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  await api.depot.edit({ grant, name: parseFileName(name), terms: { attributes: { isHeld: true } }, preconditions });
 }

@@ -86,7 +86,12 @@ function parseChange(json: ChangeJson): FileChange {
   };
 }
 
-function resultOf(depot: Pick<Depot, "standing">, name: string, answer: ChangeAnswer, isMinimal: boolean): ChangeResult {
+function resultOf(
+  depot: Pick<Depot, "standing">,
+  name: string,
+  answer: ChangeAnswer,
+  isMinimal: boolean,
+): ChangeResult {
   switch (answer.type) {
     case "deposited":
       return { ...recordJson(depot, answer.record), outcome: answer.outcome };
