@@ -1,12 +1,13 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import type { BlobId, NodeId } from "../../node/base/ids.ts";
 import type { FileAttributes } from "../../node/catalog/attributes.ts";
+import { entryOf } from "../../node/catalog/history/read-entry.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import type { Depot } from "../../node/depot/types.ts";
 import { placeOf } from "../../node/depot/history/list.ts";
+import type { Depot } from "../../node/depot/types.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { orderThrough } from "./ordering.ts";
@@ -23,7 +24,7 @@ const lookEveryMs = 200;
 const until = 1e14;
 const locks: readonly FileAttributes[] = [{ isHeld: true }, { retention: { mode: "compliance", until } }];
 const versioned: RulesChange = { hasLocks: true, s3Versions: "enabled", keepFormerMs: 500, removeAfterMs: null };
-const unversioned: RulesChange = { s3Versions: null, keepFormerMs: null };
+const unversioned: RulesChange = { hasLocks: null, s3Versions: null, keepFormerMs: null };
 const rules = [versioned, unversioned, { s3Versions: "suspended" }, { removeAfterMs: 1 }] as const;
 
 /**
@@ -134,6 +135,7 @@ export class Archivist {
 
 function attacksOn(version: FileRecord, now: FileRecord | undefined, at: number): readonly Command[] {
   const { clientId, name: standsAs } = version;
+  const { position } = entryOf(version);
   const change = { clientId, name: standsAs, preconditions: noPreconditions, at, mayShorten: true } as const;
   const edit = { type: "edit", ...change, replicas: undefined, contentType: undefined, ranking: [] } as const;
   return [
@@ -142,6 +144,7 @@ function attacksOn(version: FileRecord, now: FileRecord | undefined, at: number)
     { ...edit, newName: name, replaces: now?.blob.blobId },
     { type: "remove", ...change, isForGood: true },
     { type: "remove", ...change },
+    { type: "remove-entry", clientId, name, entry: { type: "version", position }, at, mayShorten: true },
   ];
 }
 

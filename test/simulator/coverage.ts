@@ -45,6 +45,8 @@ const states = [
   "versions kept",
   "versions brought back",
   "versions locked",
+  "histories of S3 compared",
+  "versions migrated",
   "public names taken",
   "public files shown",
   "private files hidden",

@@ -35,6 +35,8 @@ export interface Plan {
   readonly restores: boolean;
   /** Nodes begin with an older release, and after this share of the time each gets a newer one; undefined: all begin with that. */
   readonly upgradesAfter: number | undefined;
+  /** The level of that older release. */
+  readonly upgradesFrom: number;
   /** Who else is there. */
   readonly others: readonly OtherName[];
   /** Every file has at least so many replicas: enough for what the bad disks of this world may lose. */
@@ -56,6 +58,8 @@ export interface PlanWishes {
   readonly hurtsCopies?: boolean | undefined;
   /** Whether nodes get a newer release on the way; every fourth seed has that, if left out, but where members change. */
   readonly upgrades?: boolean | undefined;
+  /** Nodes begin at this level, and are upgraded. If left out, half of the upgrades that a seed draws begin at 3, and others at 1. */
+  readonly upgradesFrom?: number | undefined;
   /** The group is restored from a backup, where copies may be hurt; two of five seeds do that, if left out, but where members change. */
   readonly restores?: boolean | undefined;
   /** Each is in one of four seeds, if left out. */
@@ -65,7 +69,7 @@ export interface PlanWishes {
 }
 
 /** Clients that are not in every world. So the stories of most seeds stay as they are when there is one more. */
-export const otherNames = ["publishers", "archivist"] as const;
+export const otherNames = ["publishers", "archivist", "versioner"] as const;
 export type OtherName = (typeof otherNames)[number];
 
 /** Faults that take one copy where another is left. */
@@ -100,7 +104,7 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
   const retention = new SeededChance(seed, "retention");
   const nodes = random.happens(0.75) ? 3 : 5;
   const share = struck.pick([0.15, 0.3, 0.5, 0.8]);
-  const changesMembers = random.happens(0.35) && wishes.restores !== true;
+  const changesMembers = random.happens(0.35) && wishes.restores !== true && wishes.upgradesFrom === undefined;
   const hurtsCopies = wishes.hurtsCopies ?? seed % 5 > 2;
   const faults = faultNames.filter((name) => {
     const isDrawn = struck.happens(share) || name === wishes.fault;
@@ -114,6 +118,13 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
   const count = wishes.nodes ?? nodes;
   const storageNodes = count >= 5 && roles.happens(0.3) ? 2 : 0;
   const keep = (name: string, value: number) => (without.has(name) ? 0 : value);
+  const upgrades = wishes.upgradesFrom !== undefined || (wishes.upgrades ?? upgrade.happens(0.25));
+  const upgradesAfter = !changesMembers && upgrades ? upgrade.between(0, 0.6) : undefined;
+  const upgradesFrom = wishes.upgradesFrom ?? (wishes.upgrades === undefined && upgrade.happens(0.5) ? 3 : 1);
+  const migratesVersions = upgradesAfter !== undefined && upgradesFrom === 3;
+  const isThere = (name: OtherName) =>
+    wishes.others?.includes(name) ??
+    (new SeededChance(seed, name).happens(0.25) || (name === "versioner" && migratesVersions));
   return {
     seed,
     nodes: count,
@@ -173,10 +184,9 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
       !changesMembers &&
       !without.has("restore") &&
       (wishes.restores ?? new SeededChance(seed, "restores").happens(0.4)),
-    upgradesAfter: !changesMembers && (wishes.upgrades ?? upgrade.happens(0.25)) ? upgrade.between(0, 0.6) : undefined,
-    others: otherNames.filter(
-      (name) => !without.has(name) && (wishes.others?.includes(name) ?? new SeededChance(seed, name).happens(0.25)),
-    ),
+    upgradesAfter,
+    upgradesFrom,
+    others: otherNames.filter((name) => !without.has(name) && isThere(name)),
     minReplicas: !hurtsCopies && faults.some((name) => losing.has(name)) ? 2 * Math.floor((count - 1) / 2) : 1,
     thinkMs: random.pick([40, 200, 600]),
     keeping: { collectEveryMs: random.pick([200, 1000, 4000]) },

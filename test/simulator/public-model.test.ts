@@ -3,10 +3,11 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { checkHistoryOf, type Invocation } from "../linearizability/checker.ts";
 import { fitsSomeOrder } from "../linearizability/every-order.ts";
-import { type PublicOperation, type PublicResult, publicModel } from "./public-model.ts";
+import { type PublicOperation, type PublicResult, publicModelOf } from "./public-model.ts";
 
 type Call = Invocation<PublicOperation, PublicResult>;
 
+const publicModel = publicModelOf({ isUpgraded: false });
 const publish: PublicOperation = { type: "publish", client: "p1", name: "show", opens: "marked" };
 const withdraw: PublicOperation = { type: "withdraw", client: "p1" };
 const mark = (isPublic: boolean): PublicOperation => ({ type: "mark", client: "p1", isPublic });

@@ -6,52 +6,71 @@ export type PublicOperation =
   | { readonly type: "publish"; readonly client: string; readonly name: string; readonly opens: "all" | "marked" }
   | { readonly type: "withdraw"; readonly client: string }
   | { readonly type: "mark"; readonly client: string; readonly isPublic: boolean }
+  /** An earlier version comes back. */
+  | { readonly type: "revert"; readonly client: string }
   | { readonly type: "look"; readonly name: string };
 
-/** `nothing`: no folder has this name; else whose it is, and whether the file is shown. */
-export type PublicResult = "done" | "taken" | "nothing" | `${"shown" | "hidden"} by ${string}`;
+/** `nothing`: no folder has this name; else whose it is, and whether the file is shown. Only the model says `either`. */
+export type PublicResult = "done" | "taken" | "nothing" | `${Visibility} by ${string}`;
+type Visibility = "shown" | "hidden" | "either";
 
 interface Folder {
   readonly client: string;
-  readonly name?: string;
-  readonly opens?: "all" | "marked";
-  readonly isPublic?: boolean;
+  readonly name: string | undefined;
+  readonly opens: "all" | "marked" | undefined;
+  /** By the ACL of the current version. */
+  readonly acl: Visibility;
+  /** Whether any version may have an ACL that counts. */
+  readonly hadPublic: boolean;
 }
 
-export const publicModel: Model<PublicOperation, PublicResult> = {
-  perform,
-  sameResult: (one, other) => one === other,
-  isLook: ({ type }) => type === "look",
-  provesNoChange: (result) => result !== "done",
-};
+/** From level 4 on, an ACL counts only until its folder's ACLs are turned off. Where the level is raised meanwhile, it may outlive that. */
+export function publicModelOf({ isUpgraded }: { readonly isUpgraded: boolean }): Model<PublicOperation, PublicResult> {
+  return {
+    perform: (state, operation) => perform(state, operation, isUpgraded),
+    sameResult: (expected, found) => expected === found || expected === found.replace(/^(shown|hidden)/, "either"),
+    isLook: ({ type }) => type === "look",
+    provesNoChange: (result) => result !== "done",
+  };
+}
 
-function perform(state: State, operation: PublicOperation): { readonly state: State; readonly result: PublicResult } {
+function perform(
+  state: State,
+  operation: PublicOperation,
+  isUpgraded: boolean,
+): { readonly state: State; readonly result: PublicResult } {
   const folders = state === undefined ? [] : (JSON.parse(state) as readonly Folder[]);
   if (operation.type === "look") {
     const found = folders.find(({ name }) => name === operation.name);
     if (found === undefined) return { state, result: "nothing" };
-    const isShown = found.opens === "all" || found.isPublic === true;
-    return { state, result: `${isShown ? "shown" : "hidden"} by ${found.client}` };
+    return { state, result: `${found.opens === "all" ? "shown" : found.acl} by ${found.client}` };
   }
   const { client } = operation;
-  const own = folders.find((each) => each.client === client) ?? { client };
+  const own = folders.find((each) => each.client === client);
   const others = folders.filter((each) => each.client !== client);
   if (operation.type === "publish" && others.some(({ name }) => name === operation.name))
     return { state, result: "taken" };
-  const all = [...others, after(own, operation)].toSorted((one, other) => (one.client < other.client ? -1 : 1));
-  return { state: JSON.stringify(all), result: "done" };
+  // In this order, so that equal states are equal texts.
+  const before: Folder = { client, name: undefined, opens: undefined, acl: "hidden", hadPublic: false, ...own };
+  const changed = after(before, operation);
+  const all = [...others, changed.opens === "marked" ? changed : withoutAcls(changed, isUpgraded)];
+  return { state: JSON.stringify(all.toSorted((one, other) => (one.client < other.client ? -1 : 1))), result: "done" };
 }
 
-function after(
-  { client, name, opens, isPublic = false }: Folder,
-  operation: Exclude<PublicOperation, { readonly type: "look" }>,
-): Folder {
+function after(folder: Folder, operation: Exclude<PublicOperation, { readonly type: "look" }>): Folder {
   switch (operation.type) {
     case "publish":
-      return { client, name: operation.name, opens: operation.opens, isPublic };
+      return { ...folder, name: operation.name, opens: operation.opens };
     case "withdraw":
-      return { client, isPublic };
+      return { ...folder, name: undefined, opens: undefined };
     case "mark":
-      return { client, ...(name && { name }), ...(opens && { opens }), isPublic: operation.isPublic };
+      return operation.isPublic ? { ...folder, acl: "shown", hadPublic: true } : { ...folder, acl: "hidden" };
+    case "revert":
+      return { ...folder, acl: folder.hadPublic ? "either" : "hidden" };
   }
+}
+
+function withoutAcls(folder: Folder, isUpgraded: boolean): Folder {
+  if (!isUpgraded) return { ...folder, acl: "hidden", hadPublic: false };
+  return { ...folder, acl: folder.acl === "shown" ? "either" : folder.acl };
 }

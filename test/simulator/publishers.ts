@@ -4,9 +4,9 @@ import { parseFileName } from "../../node/catalog/names.ts";
 import type { PublicName } from "../../node/catalog/publications.ts";
 import type { Depot } from "../../node/depot/types.ts";
 import { checkHistoryOf, type Invocation } from "../linearizability/checker.ts";
-import { publicNames } from "./checkers/public-names.ts";
+import { publishedBucket as folder, publicNames } from "./checkers/public-names.ts";
 import { type Answer, bytesOf, callDoor, isRefusedUntilUpgraded } from "./client.ts";
-import { type PublicOperation, type PublicResult, publicModel } from "./public-model.ts";
+import { type PublicOperation, type PublicResult, publicModelOf } from "./public-model.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 import { must } from "./violation.ts";
@@ -14,11 +14,9 @@ import { keepUp } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const clients = ["p1", "p2", "p3"];
-const folder = "shown/";
 const name = parseFileName(`${folder}a`);
 const lookEveryMs = 200;
 const limitMs = 120_000;
-/** Former versions come back, which opens nothing. */
 const keepFormerMs = 3000;
 
 /**
@@ -53,7 +51,10 @@ export class Publishers {
   }
 
   judge(): void {
-    const verdict = checkHistoryOf(publicModel, this.#history);
+    const verdict = checkHistoryOf(
+      publicModelOf({ isUpgraded: this.#world.plan.upgradesAfter !== undefined }),
+      this.#history,
+    );
     must("Published", verdict.type === "linearizable", () => JSON.stringify(verdict));
   }
 
@@ -85,7 +86,9 @@ export class Publishers {
       else if (lot < 0.85) await bring(isPublic);
       else {
         const version = random.pick(versions);
-        await client.ask((depot, grant) => depot.versions.revert({ grant, name, version }));
+        await this.#perform(label, { type: "revert", client: label }, () =>
+          client.ask((depot, grant) => depot.versions.revert({ grant, name, version })),
+        );
       }
       // Another door may be behind.
       await this.#look(random.pick(nodes).id, random.pick(publicNames));
@@ -146,6 +149,8 @@ export class Publishers {
     const answer = await ask();
     if (answer.type === "not-sent") return undefined;
     if (answer.type === "failed" && isRefusedUntilUpgraded(answer.error)) return undefined;
+    if (answer.type === "failed" && operation.type === "revert" && hasCode(answer.error, "file-not-found"))
+      return undefined;
     const isTaken = answer.type === "failed" && hasCode(answer.error, "name-taken");
     const result = answer.type === "done" ? resultOf(answer.value) : isTaken ? "taken" : undefined;
     const outcome = result && { returnedAt: timeline.nowMs, result };

@@ -132,6 +132,7 @@ async function quietEnd(world: World, workload: Workload): Promise<void> {
   await workload.historian.judge(members);
   await workload.publishers?.visitAll(members);
   await workload.archivist?.judge();
+  await workload.versioner?.judge(members[0]);
   await outliveOne(world, members, workload);
   for (const id of members) {
     const value = `fresh-${id}`;

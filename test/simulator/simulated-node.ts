@@ -61,7 +61,7 @@ export class SimulatedNode {
     this.#config = config;
     this.#random = new SeededChance(world.plan.seed, `chance of ${id}`);
     this.skewMs = this.#random.between(-2000, 2000);
-    this.installed = world.plan.upgradesAfter === undefined ? currentLevel : firstLevel;
+    this.installed = world.plan.upgradesAfter === undefined ? currentLevel : world.plan.upgradesFrom;
     this.#diskLots = new SeededChance(world.plan.seed, `disk of ${id}`);
     this.#disk = this.#newDisk();
   }

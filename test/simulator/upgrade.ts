@@ -1,7 +1,7 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { everyRow } from "../../node/catalog/keys.ts";
-import { currentLevel } from "../../node/catalog/level.ts";
+import { everyRow, migrationKey } from "../../node/catalog/keys.ts";
+import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
 import { readMeta } from "../../node/catalog/meta.ts";
 import { readLevel } from "../../node/catalog/tables.ts";
 import type { Replication } from "../../node/consensus/types.ts";
@@ -25,7 +25,8 @@ export async function upgradeNodes(world: World): Promise<void> {
     node.installed = currentLevel;
     node.isKeptDown = true;
     // Another fault may take the disk away meanwhile; then the data stays as it is.
-    await Promise.race([leaveFirstFormat(world, node), timeline.pause(longestMs)]);
+    if (plan.upgradesFrom === firstLevel)
+      await Promise.race([leaveFirstFormat(world, node), timeline.pause(longestMs)]);
     node.disk.crash("kill");
     node.isKeptDown = false;
     await timeline.pause(random.skewed(200));
@@ -56,12 +57,12 @@ async function leaveFirstFormat({ coverage }: World, { id, disk }: SimulatedNode
   }
 }
 
-/** Whether every node that serves decides by the newest rules. */
+/** Whether every node that serves decides by the newest rules, and has migrated its rows. */
 export function isUpgraded(world: World): boolean {
   return [...world.hosts.doors.values()].every(({ options }) => {
     const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> = options.replication;
     try {
-      return catalog !== undefined && readLevel(catalog) === currentLevel;
+      return catalog !== undefined && readLevel(catalog) === currentLevel && catalog.get(migrationKey) === undefined;
     } catch {
       return false; // its catalog is being installed anew
     }

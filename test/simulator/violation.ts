@@ -22,6 +22,7 @@ export type CheckName =
   | "FoundAgain"
   | "Invariant"
   | "KnownLevel"
+  | "HistoryStays"
   | "LastCopy"
   | "LeaderAppendOnly"
   | "LeaderCompleteness"

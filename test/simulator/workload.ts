@@ -19,6 +19,7 @@ import { renameAgain } from "./renamer.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions } from "./simulated-client.ts";
 import { uploadInParts } from "./uploader.ts";
+import { Versioner } from "./versioner.ts";
 import { must, Violation } from "./violation.ts";
 import type { World } from "./world.ts";
 
@@ -52,9 +53,10 @@ const unknown: Meaning = { type: "unknown" };
 export class Workload {
   readonly history: Invocation[] = [];
   readonly historian: Historian;
-  /** Not in every world, like the next one. */
+  /** Not in every world, like the next ones. */
   readonly publishers: Publishers | undefined;
   readonly archivist: Archivist | undefined;
+  readonly versioner: Versioner | undefined;
   readonly #world: World;
   readonly #credentials: Credentials;
   readonly #names: string[];
@@ -76,6 +78,7 @@ export class Workload {
     const { others } = world.plan;
     this.publishers = others.includes("publishers") ? new Publishers(world) : undefined;
     this.archivist = others.includes("archivist") ? new Archivist(world) : undefined;
+    this.versioner = others.includes("versioner") ? new Versioner(world) : undefined;
     this.#names = Array.from({ length: world.plan.names }, (_, at) => `f${at + 1}`);
     // A name that the older release does not know: it is refused until every node has the newer one.
     if (world.plan.upgradesAfter !== undefined) this.#names.push("folder/");
@@ -113,7 +116,7 @@ export class Workload {
     const renamed = `renamed-of-${plan.seed}`;
     this.#values.set(hash("sha256", bytesOf(renamed)), renamed);
     keepers.push(renameAgain(this.#world, this.#credentials, renamed, () => this.#isOver));
-    for (const other of [this.historian, this.publishers, this.archivist])
+    for (const other of [this.historian, this.publishers, this.archivist, this.versioner])
       if (other !== undefined) keepers.push(other.run(() => this.#isOver));
     await Promise.all([...clients, ...keepers, leaveBehind(this.#world)]);
   }

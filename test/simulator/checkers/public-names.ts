@@ -1,10 +1,14 @@
 import type { ClientId, NodeId } from "../../../node/base/ids.ts";
-import { type PublicName, parsePublicName, readOwner, readPublications } from "../../../node/catalog/publications.ts";
+import { foldersIn } from "../../../node/catalog/folders/lookup.ts";
+import { type PublicName, parsePublicName, readOwner } from "../../../node/catalog/publications.ts";
 import type { CatalogView } from "../../../node/catalog/types.ts";
 import { must } from "../violation.ts";
 
 /** What the clients of a world ask for: fewer than there are clients. */
 export const publicNames = ["show", "window"].map((name) => parsePublicName(name) as PublicName);
+
+/** The folder that each of them publishes. */
+export const publishedBucket = "shown/";
 
 /** In the catalog of each node a public name has one owner, who knows of it. */
 export class PublicNames {
@@ -20,7 +24,7 @@ export class PublicNames {
     for (const name of publicNames) {
       const owner = readOwner(catalog, name);
       const having = [...this.#clients].filter((id) =>
-        readPublications(catalog, id).some((each) => each.name === name),
+        foldersIn(catalog, id, publishedBucket).some(({ publication }) => publication?.name === name),
       );
       must("OneOwner", having.length === (owner === undefined ? 0 : 1) && having[0] === owner, () => {
         return `by ${node} the public name ${name} is that of ${owner}, and ${having.join(" and ") || "nobody"} has it`;

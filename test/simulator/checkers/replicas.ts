@@ -137,6 +137,7 @@ export class ReplicaChecks {
       return `${command.type} is ordered before the group has its level`;
     });
     if (command.type === "raise-level") this.#coverage.count("levels raised");
+    if (command.type === "migrate") this.#coverage.count("versions migrated", command.versions.length);
     if (command.type === "deposit" || command.type === "edit") {
       this.#note(readFile(catalog, command.clientId, command.name));
       const { name, replicas } = command;

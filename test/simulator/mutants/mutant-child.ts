@@ -12,10 +12,19 @@ const { isPlanted } = plant(mutant);
 const { runSeed } = await import("../run-seed.ts");
 if (!isPlanted()) throw new Error(`the simulator does not load what "${name}" changes`);
 
-const { nodes, hurtsCopies = false, others = [], upgrades, restores, fault, durationMs } = mutant;
+const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, fault, durationMs } = mutant;
 let found: Catch | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
-  const { violation } = await runSeed(seed, { nodes, hurtsCopies, others, upgrades, restores, fault, durationMs });
+  const { violation } = await runSeed(seed, {
+    nodes,
+    hurtsCopies,
+    others,
+    upgrades,
+    upgradesFrom,
+    restores,
+    fault,
+    durationMs,
+  });
   if (violation !== undefined && counting.has(violation.check))
     found = { seed, check: violation.check, message: violation.message };
 }

@@ -2,6 +2,7 @@ import type { FaultName } from "../faults/fault.ts";
 import type { OtherName } from "../plan.ts";
 import type { CheckName } from "../violation.ts";
 import { lostCopies } from "./lost-copies.ts";
+import { storedModel } from "./stored-model.ts";
 
 /** One line of production code, and the wrong one in its place. */
 interface Edit {
@@ -24,6 +25,8 @@ export interface Mutant {
   readonly durationMs?: number;
   /** It shows while a group is upgraded. */
   readonly upgrades?: boolean;
+  /** It shows in an upgrade from this level. */
+  readonly upgradesFrom?: number;
   /** It shows what these clients do; none of them is there, if left out. */
   readonly others?: readonly OtherName[];
   /** It shows after a group was restored. */
@@ -50,6 +53,7 @@ const collected: readonly CheckName[] = ["OnlySyncedReplicas"];
 /** Known ways to get consensus, disks and replicas wrong, each planted in the production code itself when it is loaded. */
 export const mutants: readonly Mutant[] = [
   ...lostCopies,
+  ...storedModel,
   {
     name: "an entry of an older term is committed by counting (figure 8)",
     foundBy: ["CommitOwnTerm", ...undone],
@@ -222,7 +226,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "consensus/replicated-catalog.ts",
-        from: "if (level > firstLevel && level > readLevel(this.catalog))",
+        from: "if (levelOfCommand(command) > level)",
         to: "if (Number.isNaN(level))",
       },
     ],
@@ -285,8 +289,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/former-ends.ts",
-        from: "makesRoom || keptMs === 0 ? nowMs : endedAt + keptMs;",
-        to: "makesRoom || keptMs === 0 ? nowMs : endedAt;",
+        from: "if (keptMs === 0 || endedAt + keptMs <= this.#options.nowMs) return true;",
+        to: "if (keptMs === 0 || endedAt <= this.#options.nowMs) return true;",
       },
     ],
   },
@@ -297,8 +301,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/former-ends.ts",
-        from: "const keptMs = keptFor(rulesFor(rules, nameBefore(name) ?? name), record);",
-        to: "const keptMs = keptFor(rulesFor(rules, nameBefore(name) ?? name), record) || 1e12;",
+        from: "keptFor(rules, record));",
+        to: "keptFor(rules, record) || 1e12);",
       },
     ],
   },
@@ -308,8 +312,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/decide-deposit.ts",
-        from: "refuseByFile(deposit.preconditions, standing, group.level)",
-        to: "refuseByFile({ ...deposit.preconditions, ifNoneMatch: undefined }, standing, group.level)",
+        from: "refuseByFile(deposit.preconditions, current, group.level)",
+        to: "refuseByFile({ ...deposit.preconditions, ifNoneMatch: undefined }, current, group.level)",
       },
     ],
   },
@@ -474,9 +478,9 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["OneOwner", "Published"],
     edits: [
       {
-        file: "catalog/decide-publications.ts",
-        from: "if (owner !== undefined && owner !== clientId)",
-        to: "if (owner !== undefined && owner !== clientId && clientId === undefined)",
+        file: "catalog/folders/decide-folders.ts",
+        from: "&& readOwner(draft, name) !== undefined)",
+        to: "&& readOwner(draft, name) === null)",
       },
     ],
   },
@@ -494,9 +498,9 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["LocksHold"],
     edits: [
       {
-        file: "catalog/decide.ts",
-        from: "const locked = isOver ?",
-        to: "const locked = isForGood ?",
+        file: "catalog/destruction.ts",
+        from: "return refuseByLock(file, by);",
+        to: "return file.ended === undefined ? refuseByLock(file, by) : undefined;",
       },
     ],
   },
@@ -507,9 +511,9 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["LocksHold"],
     edits: [
       {
-        file: "catalog/former-versions.ts",
-        from: "keptFor(rules, standing) > 0) && !isLocked(standing, expiryTime(time))) return undefined;",
-        to: "keptFor(rules, standing) > 0)) return undefined;\n  void isLocked;",
+        file: "catalog/history/write.ts",
+        from: "if (!isKept && !isLocked(current, expiryTime(time))) return undefined;",
+        to: "if (!isKept) return undefined;",
       },
     ],
   },

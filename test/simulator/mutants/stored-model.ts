@@ -1,0 +1,70 @@
+import type { Mutant } from "./mutants.ts";
+
+const ofVersioner = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
+const ofMigration = { ...ofVersioner, upgradesFrom: 3, durationMs: 8000 } as const;
+
+/** Bugs in the rules of level 4, and in the migration to it. */
+export const storedModel: readonly Mutant[] = [
+  {
+    name: "history: versions of S3 are evicted for space",
+    ...ofVersioner,
+    edits: [
+      {
+        file: "catalog/destruction.ts",
+        from: "return file.ended !== undefined && !isS3Version(file);",
+        to: "return file.ended !== undefined || isS3Version(file);",
+      },
+      { file: "upkeep/leader/former-ends.ts", from: "undoBytesOf(client) > 0", to: "undoBytesOf(client) >= 0" },
+    ],
+  },
+  {
+    name: "history: a delete marker expires before the version that it hides",
+    ...ofVersioner,
+    edits: [
+      {
+        file: "upkeep/leader/former-ends.ts",
+        from: 'if (event.type !== "marker" || !isS3Version(event)) return isExpired;',
+        to: 'if (event.type !== "marker" || isS3Version(event)) return isExpired;',
+      },
+    ],
+  },
+  {
+    name: "history: an undeleted version gets a new time",
+    ...ofVersioner,
+    upgrades: false,
+    edits: [{ file: "catalog/decide-remove.ts", from: "modifiedAt: modifiedAtOf(file)", to: "modifiedAt: at" }],
+  },
+  {
+    name: "history: the migration drops delete markers",
+    ...ofMigration,
+    edits: [
+      {
+        file: "catalog/released/migrate.ts",
+        from: "changeEvent(draft, undefined, impliedMarker(",
+        to: "void (draft, undefined, impliedMarker(",
+      },
+    ],
+  },
+  {
+    name: "history: the migration forgets the rules",
+    ...ofMigration,
+    foundBy: ["HistoryStays", "VersionsKept"],
+    edits: [
+      {
+        file: "catalog/released/migrate.ts",
+        from: "for (const folder of folders) putFolder(draft, index, clientId, folder);",
+        to: "void folders;",
+      },
+    ],
+  },
+  {
+    name: "history: an ACL outlives the end of its publication",
+    others: ["publishers"],
+    upgrades: false,
+    durationMs: 8000,
+    foundBy: ["Published"],
+    edits: [
+      { file: "catalog/visibility.ts", from: "&& aclEpoch === epoch;", to: "&& epoch !== undefined && aclEpoch >= 0;" },
+    ],
+  },
+];
