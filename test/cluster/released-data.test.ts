@@ -1,13 +1,17 @@
-/** `released-data/format-1.tar.gz` is what three nodes of the first release left after a power cut, with an upload half done. */
+/** `released-data/format-N.tar.gz` is what three nodes of a release of level N left after a power cut, with an upload half done. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { request } from "undici";
 import { currentLevel } from "../../node/catalog/level.ts";
-import { startCluster } from "../support/cluster.ts";
+import { signRequest } from "../s3/support/sign-request.ts";
+import { type Cluster, startCluster } from "../support/cluster.ts";
+import type { ClusterMember } from "../support/cluster-member.ts";
 import { testTimings } from "../support/cluster-options.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { sha256Of } from "../support/sha256.ts";
 
 interface KeptFile {
@@ -16,7 +20,25 @@ interface KeptFile {
   readonly contentType: string;
 }
 
+interface KeptRequest {
+  readonly door: "api" | "s3";
+  /** Left out: an anonymous reader. */
+  readonly as?: { readonly id: string; readonly secret: string };
+  readonly method?: string;
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+}
+
 interface Expected {
+  /** What came by S3. */
+  readonly objects?: Readonly<Record<string, Pick<KeptFile, "sha256">>>;
+  /** About versions, rules, keys, locks and public folders, as the release gave them. */
+  readonly answers?: readonly {
+    readonly request: KeptRequest;
+    readonly status: number;
+    readonly sha256?: string;
+    readonly has?: readonly string[];
+  }[];
   readonly clients: readonly {
     readonly clientId: string;
     readonly secret: string;
@@ -31,25 +53,86 @@ interface Expected {
   };
 }
 
-const archive = fileURLToPath(new URL("released-data/format-1.tar.gz", import.meta.url));
+const archive = (level: number) => fileURLToPath(new URL(`released-data/format-${level}.tar.gz`, import.meta.url));
+const secrets = { DEPOSITO_SECRET: "fixture-secret-0123456789", DEPOSITO_ADMIN_TOKEN: "fixture-admin-0123456789" };
 
 test("Upgrade: data of the first release opens whole on every node, and an upload that was half done goes on", async (t) => {
   const cluster = await startCluster(
     t,
     {
       config: { cluster: "format-1", repair: { ...testTimings.repair, graceMs: 2_000 } },
-      secrets: { DEPOSITO_SECRET: "fixture-secret-0123456789", DEPOSITO_ADMIN_TOKEN: "fixture-admin-0123456789" },
+      secrets,
     },
     async ({ folder }) =>
-      void execFileSync("tar", ["-xzf", archive, "-C", folder, "./n1", "./n2", "./n3", "./expected.json"]),
+      void execFileSync("tar", ["-xzf", archive(1), "-C", folder, "./n1", "./n2", "./n3", "./expected.json"]),
   );
   const isRaised = async () => ((await cluster.status())?.level === currentLevel ? true : undefined);
   await cluster.eventually("the group follows the rules of this build", isRaised);
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
+  await mustHaveFiles(cluster, expected);
+  await mustGoOn(cluster, expected);
+});
+
+test("Upgrade: data of level 3 gives the same answers before the level is raised, and after the migration", async (t) => {
+  const ports = await freePorts(3);
+  const members = ["n1", "n2", "n3", "expected.json"].map((name) => `format-3/${name}`);
+  const cluster = await startCluster(
+    t,
+    {
+      config: { cluster: "fixture" },
+      secrets,
+      shape: (nodes) =>
+        nodes.map((node, at) => ({ ...node, zone: "abc".charAt(at), s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
+    },
+    async ({ folder }) =>
+      void execFileSync("tar", ["-xzf", archive(3), "-C", folder, "--strip-components=1", ...members]),
+  );
+  const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
+  const { answers = [], objects = {}, clients } = expected;
+  const [owner] = clients;
+  assert.ok(owner && answers.length > 0);
+  const ask = async ({ door, as, method = "GET", path, query }: KeptRequest, at: number) => {
+    const port = (door === "s3" ? ports[at % 3] : cluster.members[at % 3]?.node.api.port) ?? 0;
+    const url = query === undefined ? path : `${path}?${new URLSearchParams(query).toString()}`;
+    const signed = as && { method, url, port, clientId: as.id, secret: as.secret, nowMs: Date.now() };
+    const basic = as && { authorization: `Basic ${btoa(`${as.id}:${as.secret}`)}` };
+    const headers = (door === "s3" ? signed && signRequest(signed) : basic) ?? {};
+    const { statusCode, body } = await request(`http://127.0.0.1:${port}${url}`, { method, headers, reset: true });
+    return { status: statusCode, bytes: Buffer.from(await body.arrayBuffer()) };
+  };
+  const mustAnswer = async () => {
+    await mustHaveFiles(cluster, expected);
+    for (const [name, { sha256 }] of Object.entries(objects)) {
+      const as = { id: owner.clientId, secret: owner.secret };
+      assert.equal(sha256Of((await ask({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
+    }
+    for (const [at, { request: kept, status, sha256, has = [] }] of answers.entries()) {
+      const { status: found, bytes } = await ask(kept, at);
+      const missing = has.filter((text) => !bytes.includes(text));
+      assert.deepEqual([found, sha256 && sha256Of(bytes), missing], [status, sha256, []], kept.path);
+    }
+  };
+  await mustAnswer();
+  assert.equal((await cluster.status())?.level, 3);
+  await cluster.eventually("the level is raised", async () => {
+    await cluster.operate("n1", "POST", "/v1/cluster/level");
+    return (await cluster.status())?.level === currentLevel ? true : undefined;
+  });
+  const hasFinished = ({ logFile }: ClusterMember) => readFileSync(logFile, "utf8").includes("level 4 is finished");
+  await cluster.eventually("the migration is finished", async () => cluster.members.some(hasFinished) || undefined);
+  await mustAnswer();
+  await mustGoOn(cluster, expected);
+});
+
+async function mustHaveFiles(cluster: Cluster, expected: Expected): Promise<void> {
+  const byS3 = new Set(["album/", ...Object.keys(expected.objects ?? {})]);
   for (const { files, ...credentials } of expected.clients) {
     const client = cluster.clientOf(credentials);
     const { records } = (await client.list("n1", { limit: 1000 })).json() as { records: { name: string }[] };
-    assert.deepEqual(records.map(({ name }) => name).toSorted(), Object.keys(files).toSorted());
+    assert.deepEqual(
+      records.flatMap(({ name }) => (byS3.has(name) ? [] : name)).toSorted(),
+      Object.keys(files).toSorted(),
+    );
     for (const [name, { sha256, replicas, contentType }] of Object.entries(files)) {
       for (const { id } of cluster.members) {
         const reply = await client.retrieve(id, name);
@@ -59,6 +142,10 @@ test("Upgrade: data of the first release opens whole on every node, and an uploa
       }
     }
   }
+}
+
+/** The upload that was half done is finished, and a new file is stored. */
+async function mustGoOn(cluster: Cluster, expected: Expected): Promise<void> {
   const [owner] = expected.clients;
   assert.ok(owner);
   const client = cluster.clientOf(owner);
@@ -71,4 +158,4 @@ test("Upgrade: data of the first release opens whole on every node, and an uploa
   await client.send("n2", "PATCH", path, { headers: { ...headers, ...type }, body: rest });
   assert.equal(sha256Of((await client.retrieve("n3", "uploads/half.bin")).bytes), sha256);
   assert.equal((await client.deposit("n2", "new.txt", "new", { replicas: 3 })).status, 201);
-});
+}

@@ -29,14 +29,20 @@ import { rangePages } from "./range-pages.ts";
 
 type Group = Pick<Replication, "catalog" | "propose">;
 
+interface MigrationOptions {
+  readonly group: Group & Pick<Replication, "totals">;
+  readonly logger: Logger;
+}
+
 /** Every node applies them, and clients wait for that. */
 const rowsAtOnce = 64;
+const stepsPerReport = 1000;
 
 export class Migration {
-  readonly #options: { readonly group: Group; readonly logger: Logger };
+  readonly #options: MigrationOptions;
   #walk: AsyncGenerator<void, void> | undefined;
 
-  constructor(options: { readonly group: Group; readonly logger: Logger }) {
+  constructor(options: MigrationOptions) {
     this.#options = options;
   }
 
@@ -57,15 +63,22 @@ export class Migration {
   async *#migrateAll(): AsyncGenerator<void, void> {
     const { group, logger } = this.#options;
     logger.info("migrating the settings of folders and the versions of files to level 4");
+    let versions = 0;
+    let steps = 0;
     for await (const rows of rangePages(group, clientRange(undefined)))
       for (const { clientId, hasRules } of rows.map(clientOfRow)) {
         if (hasRules === true || group.catalog.get(publicationsKey(clientId)) !== undefined)
           await group.propose({ type: "migrate", clientId, buckets: [], versions: [] });
         yield* migrateMarkers(group, clientId);
-        yield* migrateVersions(group, clientId, "");
+        for await (const migrated of migrateVersions(group, clientId, "")) {
+          versions += migrated;
+          if (++steps % stepsPerReport === 0)
+            logger.info({ versions, of: group.totals().former?.files }, "the migration to level 4 goes on");
+          yield;
+        }
       }
     await group.propose({ type: "finish-migration" });
-    logger.info("the migration to level 4 is finished");
+    logger.info({ versions }, "the migration to level 4 is finished");
   }
 }
 
@@ -86,8 +99,8 @@ async function* migrateMarkers(group: Group, clientId: ClientId): AsyncGenerator
   }
 }
 
-/** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. */
-export async function* migrateVersions(group: Group, clientId: ClientId, prefix: string): AsyncGenerator<void, void> {
+/** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. Yields how many each step migrated. */
+export async function* migrateVersions(group: Group, clientId: ClientId, prefix: string): AsyncGenerator<number, void> {
   let listed: FileName | undefined;
   for await (const rows of rangePages(group, fileRange(clientId, formerNames(prefix), undefined))) {
     const versions = rows.flatMap((row) => {
@@ -97,9 +110,10 @@ export async function* migrateVersions(group: Group, clientId: ClientId, prefix:
       return isMigrated(file) ? [] : { name: file.name, isNewest };
     });
     for (let at = 0; at < versions.length; at += rowsAtOnce) {
-      await group.propose({ type: "migrate", clientId, buckets: [], versions: versions.slice(at, at + rowsAtOnce) });
-      yield;
+      const some = versions.slice(at, at + rowsAtOnce);
+      await group.propose({ type: "migrate", clientId, buckets: [], versions: some });
+      yield some.length;
     }
-    yield;
+    yield 0;
   }
 }
