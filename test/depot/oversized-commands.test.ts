@@ -43,18 +43,30 @@ test("Oversized commands: large changes that fit one by one are spread over seve
   );
 });
 
-test("Oversized commands: lifecycle rules beyond a client's limit are refused, and fewer are accepted again", async () => {
+const lifecycle = "x".repeat(maxLifecycleLength);
+
+test("Oversized commands: the rules of one bucket have a limit, and those of all buckets have none", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
   const { rules } = cluster.node(0).depot;
-  const replace = (count: number) =>
-    rules.replace(cluster.grant, "b/", () =>
-      Array.from({ length: count }, (_, at) => ({
-        folder: `b${100 + at}/`,
-        lifecycle: "x".repeat(maxLifecycleLength),
-      })),
+  const replace = (bucket: string, count: number) =>
+    rules.replace(cluster.grant, bucket, () =>
+      Array.from({ length: count }, (_, at) => ({ folder: `${bucket}${100 + at}/`, lifecycle })),
     );
-  await replace(15);
-  await assert.rejects(replace(16), { code: "limit-reached", message: /rules of all folders/ });
+  await replace("a/", 15);
+  await assert.rejects(replace("a/", 16), { code: "limit-reached", message: /rules of the bucket/ });
+  await replace("b/", 15);
+  assert.equal((await rules.list(cluster.grant)).length, 30);
+  await replace("a/", 1);
+  assert.equal((await rules.list(cluster.grant)).length, 16);
+});
+
+test("Oversized commands: at level 3, rules beyond a client's limit are refused, and fewer are accepted again", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1, level: 3 });
+  const { rules } = cluster.node(0).depot;
+  const add = (folder: string) => rules.replace(cluster.grant, folder, () => [{ folder, lifecycle }]);
+  for (let at = 0; at < 15; at++) await add(`b${at}/`);
+  await assert.rejects(add("more/"), { code: "limit-reached", message: /rules of all folders/ });
+  await rules.replace(cluster.grant, "b0/", () => []);
+  await add("more/");
   assert.equal((await rules.list(cluster.grant)).length, 15);
-  await replace(1);
 });

@@ -215,7 +215,7 @@ test("S3: a lifecycle is read as it was put through every node, says when object
   assert.equal((await door.ask("GET", lifecycle)).status, 404);
 });
 
-test("S3: with a bucket go the rules of its folders, whoever has said them, but for how long former versions are kept", async () => {
+test("S3: with a bucket go the rules of its folders, whoever has set them", async () => {
   const { cluster, door } = await openDoor();
   const { rules } = cluster.node(0).depot;
   const others = [
@@ -229,7 +229,7 @@ test("S3: with a bucket go the rules of its folders, whoever has said them, but 
   const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
   assert.equal((await door.ask("PUT", "/logs?versioning", { body })).status, 200);
   assert.equal((await door.ask("DELETE", "/logs")).status, 204);
-  assert.deepEqual(await rules.list(cluster.grant), [...others, { folder: "logs/a/", keepFormerMs: 90 * dayMs }]);
+  assert.deepEqual(await rules.list(cluster.grant), others);
 });
 
 test("S3: an upload that is unfinished for longer than the lifecycle says is given up with its parts", async () => {

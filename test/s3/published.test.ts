@@ -175,7 +175,7 @@ test("Published: blocks of public access refuse what would be public, and shut w
   );
 });
 
-test("Published: what is blocked stays so for a key that may not publish, and without the file that marks the bucket", async () => {
+test("Published: what is blocked stays so for a key that may not publish, and when a file with the name of the bucket is deleted", async () => {
   const { depot } = cluster.node(0);
   const block =
     "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
@@ -188,6 +188,7 @@ test("Published: what is blocked stays so for a key that may not publish, and wi
   const as = { clientId: made.key.keyId, secret: made.secret };
   assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
   const api = await HttpClient.open(cluster, 0);
+  assert.equal((await api.ask("PUT", "/v1/files/shut/", { as })).status, 201);
   assert.equal((await api.ask("DELETE", "/v1/files/shut/", { as })).status, 204);
   assert.deepEqual(await statuses("/shut/one"), [403]);
   assert.match((await door.ask("GET", "/shut?publicAccessBlock")).text, /<RestrictPublicBuckets>true</);
@@ -293,8 +294,12 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   const [closed] = (await foldersNow()).filter(({ folder }) => folder === "albums/");
   assert.deepEqual([closed?.files, closed?.list, closed?.indexPage], ["none", false, "index.html"]);
   await publish("albums/", {});
-  assert.equal((await api.ask("DELETE", "/v1/public-folders/albums/2026/")).status, 204);
-  assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [403, 200]);
+  const child = await api.ask("DELETE", "/v1/public-folders/albums/2026/");
+  assert.equal(child.status, 403);
+  assert.match(child.text, /public because albums\/ is/);
+  assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [200, 200]);
+  assert.equal((await api.ask("DELETE", "/v1/public-folders/albums/")).status, 204);
+  assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [403, 403]);
 });
 
 test("Published: one address may ask so often in a minute, and its signed requests go on", async () => {

@@ -4,6 +4,8 @@
  */
 import type { ClientId } from "../../base/ids.ts";
 import type { FileAttributes } from "../attributes.ts";
+import { decodeFields, listOf, wholeOf } from "../fields.ts";
+import { originOf } from "../file-changes.ts";
 import { type BucketSettings, bucketOf, type Folder, ownerships, publicBlocks } from "../folders/folder.ts";
 import { migrationKey } from "../keys.ts";
 import { hasStoredModel } from "../level.ts";
@@ -75,7 +77,15 @@ export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycle
 /** What the marker file of a bucket says; undefined if it has none. */
 export function markedBucket(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
   const file = bucket === "" ? undefined : readFile(view, clientId, bucket as FileName);
-  return file && { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
+  if (file === undefined || originOf(file).version > raisedBy(view)) return undefined;
+  return { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
+}
+
+/** The entry that began the migration. What is deposited after it under a bucket's name is an ordinary file. */
+function raisedBy(view: CatalogView): number {
+  const value = view.get(migrationKey);
+  const [index] = value === undefined ? [] : decodeFields(value, "catalog-damaged", "the migration", listOf);
+  return index === undefined ? Number.POSITIVE_INFINITY : wholeOf(index);
 }
 
 /** A client could write anything under these names, so what does not parse is left out. */

@@ -15,6 +15,10 @@ import { requireFewFolders } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 
 export type NewBucket = Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs">;
+export interface AskedCreation extends AskedSetting {
+  /** Level 3 needs several commands, and each is idempotent under an id of its own. */
+  readonly step?: ((name: string) => AskedSetting) | undefined;
+}
 export type VersioningChange = Pick<RulesChange, "s3Versions" | "hasLocks" | "retention">;
 
 /** A bucket is a top-level folder, and is named with its `/`. Reads go by what this node has applied. */
@@ -28,7 +32,7 @@ export interface BucketVerbs {
   /** Whether an earlier attempt of the request has created a bucket. */
   wasCreated(asked: AskedSetting): boolean;
   /** Changes nothing if the bucket has settings already. @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached` */
-  create(grant: Grant, bucket: string, wanted: NewBucket, asked?: AskedSetting): Promise<void>;
+  create(grant: Grant, bucket: string, wanted: NewBucket, asked?: AskedCreation): Promise<void>;
   /** @throws {DepositoError} `forbidden` */
   set(grant: Grant, bucket: string, change: BucketChange, asked?: AskedSetting): Promise<void>;
   /** False: refused, since object lock needs versioning to be enabled. @throws as `RuleVerbs.set` */
@@ -73,7 +77,7 @@ async function createBucket(
   grant: Grant,
   bucket: string,
   wanted: NewBucket,
-  asked: AskedSetting,
+  asked: AskedCreation,
 ): Promise<void> {
   const { replication, clock } = options;
   const { clientId } = grant;

@@ -34,6 +34,8 @@ export async function deleteBucket(
   // The bucket of this name is another one than an earlier attempt of the request has deleted.
   if (asked.commands?.former(catalog)?.type === "done") return true;
   if (!(await mayGo())) return false;
+  // Where the level is raised during the request, the removal of the marker file may use up its id.
+  const once = isReleased(options) ? { hasLeft: asked.hasLeft } : asked;
   if (await wroteAtLevel3(options, () => deleteMarkedBucket(options, grant, bucket, { ...asked, whenEmpty })))
     return true;
   for (let attempt = 1; attempt <= mostAttempts; attempt++) {
@@ -42,7 +44,7 @@ export async function deleteBucket(
     const emptyAt = replication.applied;
     if (!(await mayGo())) return false;
     await whenEmpty?.();
-    const outcome = await orderOnce(replication, { ...command, emptyAt }, asked, grant);
+    const outcome = await orderOnce(replication, { ...command, emptyAt }, once, grant);
     if (outcome.type !== "refused") return true;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
   }

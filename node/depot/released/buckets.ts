@@ -17,7 +17,7 @@ import { type FolderRules, keepsOnlyVersions, markOfRules, type Rules, readRules
 import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
 import type { CommandOf } from "../../catalog/types.ts";
 import { requireWhole } from "../allowed.ts";
-import type { NewBucket, VersioningChange } from "../folders/buckets.ts";
+import type { AskedCreation, NewBucket, VersioningChange } from "../folders/buckets.ts";
 import type { BucketDeletion } from "../folders/delete-bucket.ts";
 import { requireSmallRules } from "../folders/limits.ts";
 import type { FolderOptions } from "../folders/options.ts";
@@ -48,13 +48,13 @@ export async function createMarkedBucket(
   grant: Grant,
   bucket: string,
   { settings = {}, hasLocks, listedAs }: NewBucket,
-  asked: AskedSetting,
+  asked: AskedCreation,
 ): Promise<void> {
   const { replication, clock } = options;
   if (!(await depositMarker(options, grant, bucket, attributesWith({}, settings), asked))) return;
   const of = { clientId: grant.clientId, folder: bucket };
   const order = (command: CommandOf<"set-rules" | "set-publication" | "set-bucket">) =>
-    orderSetting(replication, command, { hasLeft: asked.hasLeft }, grant);
+    orderSetting(replication, command, asked.step?.(command.type) ?? { hasLeft: asked.hasLeft }, grant);
   if (hasLocks !== undefined) await order({ type: "set-rules", ...of, s3Versions: "enabled", hasLocks });
   if (listedAs !== undefined) await order({ type: "set-publication", ...of, name: listedAs, isListedByAcl: true });
   // The marker file may have come too late to be migrated.

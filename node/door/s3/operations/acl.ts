@@ -66,16 +66,19 @@ async function isSubjectPublic(options: S3Options, exchange: S3Exchange): Promis
 /** PutBucketAcl, by which everyone may list the bucket, and PutObjectAcl, by which everyone may read the object. */
 export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request } = exchange;
-  const wasPublic = await isSubjectPublic(options, exchange);
+  await requireBucket(options, exchange);
+  const record = exchange.key === "" ? undefined : await recordAsked(options, exchange);
   refuseBlocked(options, exchange, request.headers);
   const acl = await readAcl(options, exchange);
-  if (exchange.key === "") await changeBucketAcl(options, exchange, acl);
+  if (record === undefined) await changeBucketAcl(options, exchange, acl);
   else {
     const headers = { "x-amz-acl": acl };
     await allowPublic(options, exchange, headers);
     const isPublic = headers["x-amz-acl"] === "public-read";
-    const changed = isPublic === wasPublic ? undefined : await changeAsked(options, exchange, { isPublic });
-    // Only level 3 does that.
+    // An ACL that `unpublish` has ended is still stored, and is replaced either way.
+    const isSet = isPublic ? options.depot.publications.hasPublicAcl(record) : record.attributes?.isPublic !== true;
+    const changed = isSet ? undefined : await changeAsked(options, exchange, { isPublic });
+    // Level 3 keeps noncurrent versions private.
     if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
       throw new S3Error("NotImplemented", "everyone reads only what an object is now: a former version stays private");
   }

@@ -43,7 +43,8 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   const { buckets } = options.depot;
   const name = parsePublicName(bucket);
   if (name === undefined) throw invalidBucketName(bucket);
-  const asked = setOnce(exchange, "creation");
+  const step = (said: string) => setOnce(exchange, said);
+  const asked = { ...step("creation"), step };
   const isRetry = isLaterAttempt(exchange) && buckets.wasCreated(asked);
   const isNew = isRetry || !(await bucketExists(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
