@@ -180,7 +180,7 @@ test("S3 CORS: text that no header can carry is refused, and is left out where i
     assert.equal((await door.ask("PUT", "/vault?cors", { body })).status, 400, more);
   }
   const stored = [{ AllowedMethod: ["GET", "\n"], AllowedOrigin: ["https://a.test"], ExposeHeader: ["a\nb", "ETag"] }];
-  await door.ask("PUT", "/all-files/pages/", { headers: { "x-amz-meta-cors-rules": JSON.stringify(stored) } });
+  await cluster.node(0).depot.buckets.set(cluster.grant, "pages/", { cors: JSON.stringify(stored) });
   const { status, headers } = await door.ask("GET", "/pages", { headers: { origin: "https://a.test" } });
   assert.deepEqual([status, headers["access-control-expose-headers"]], [200, "ETag"]);
 });

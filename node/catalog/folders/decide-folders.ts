@@ -14,7 +14,7 @@ import type { Command, CommandOf, Outcome } from "../types.ts";
 import { exposes } from "../visibility.ts";
 import { bucketOf, type Folder, patched } from "./folder.ts";
 import { foldersIn, readFolder, rulesIn } from "./lookup.ts";
-import { noteArrival, putFolder } from "./write.ts";
+import { noteArrival, putFolders } from "./write.ts";
 
 export type FolderCommand = Extract<
   Command,
@@ -37,7 +37,7 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const decision = refuseByClient(readClient(draft, clientId), command) ?? decisionOf(draft, index, command);
   if ("type" in decision) return decision;
   migrateBucket(draft, index, clientId, bucketOf(folder));
-  for (const each of decision) putFolder(draft, index, clientId, each);
+  putFolders(draft, index, clientId, decision);
   if (command.type !== "delete-bucket") noteArrival(draft, index, clientId, folder);
   // The empty file that earlier releases made for a bucket goes with it.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);

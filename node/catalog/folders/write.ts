@@ -7,27 +7,48 @@ import { readClient } from "../tables.ts";
 import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
 import { readFolderRow, readPrefixes } from "./lookup.ts";
 
-/**
- * Writes a folder's row, or removes it if nothing is set. Folders change only here, which keeps the bucket's index, the
- * public names and the client's count in step with the rows.
- */
 export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): void {
-  const { prefix } = folder;
+  putFolders(draft, index, clientId, [folder]);
+}
+
+/**
+ * Writes the rows of folders, and removes those in which nothing is set. Folders change only here, which keeps the buckets'
+ * indexes, the public names and the client's count in step with the rows. Each index is written once.
+ */
+export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, folders: readonly Folder[]): void {
+  const client = readClient(draft, clientId);
+  if (client === undefined) return;
+  const indexes = new Map<string, Set<string>>();
+  let count: number | undefined;
+  for (const folder of folders) {
+    const added = putRow(draft, clientId, folder);
+    if (added === undefined) continue;
+    count = (count ?? client.folders?.count ?? 0) + added;
+    if (added === 0) continue;
+    const bucket = bucketOf(folder.prefix);
+    const prefixes = indexes.get(bucket) ?? new Set(readPrefixes(draft, clientId, bucket));
+    indexes.set(bucket, prefixes);
+    if (added > 0) prefixes.add(folder.prefix);
+    else prefixes.delete(folder.prefix);
+  }
+  if (count !== undefined) draft.putClient({ ...client, folders: { count, changedBy: index } });
+  for (const [bucket, prefixes] of indexes)
+    draft.write(
+      folderIndexKey(clientId, bucket),
+      prefixes.size === 0 ? undefined : encodeFields([...prefixes].sort(byBytes)),
+    );
+}
+
+/** Returns by how much the number of rows has grown; undefined if there was no row and is none. */
+function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | undefined {
+  const { prefix, publication } = folder;
   const before = readFolderRow(draft, clientId, prefix);
   const value = encodeFolder(folder);
-  const client = readClient(draft, clientId);
-  if (client === undefined || (before === undefined && value === undefined)) return;
+  if (before === undefined && value === undefined) return undefined;
   draft.write(folderKey(clientId, prefix), value);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
-  if (folder.publication !== undefined)
-    draft.write(publicNameKey(folder.publication.name), encodePublicName(clientId, prefix));
-  const added = Number(value !== undefined) - Number(before !== undefined);
-  draft.putClient({ ...client, folders: { count: (client.folders?.count ?? 0) + added, changedBy: index } });
-  if (added === 0) return;
-  const bucket = bucketOf(prefix);
-  const others = readPrefixes(draft, clientId, bucket).filter((each) => each !== prefix);
-  const prefixes = added > 0 ? [...others, prefix].toSorted(byBytes) : others;
-  draft.write(folderIndexKey(clientId, bucket), prefixes.length === 0 ? undefined : encodeFields(prefixes));
+  if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));
+  return Number(value !== undefined) - Number(before !== undefined);
 }
 
 /** A file, a delete marker or a setting arrives under this name, which calls off a deletion of its bucket that is being prepared. */
