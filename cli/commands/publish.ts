@@ -69,8 +69,8 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const client = session.client();
-  const published = async () => (await client.publicFolders({ signal })).filter(isPublic).map((each) => each.folder);
-  const before = await published();
+  const published = async () => (await client.publicFolders({ signal })).filter(isPublic);
+  const before = (await published()).map((each) => each.folder);
   await client.unpublish(folder, { signal }).catch((error: unknown) => {
     if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
     const above = before.findLast((each) => each !== folder && folder.startsWith(each) && error.detail.includes(each));
@@ -78,8 +78,10 @@ async function unpublish(session: Session, folder: string): Promise<void> {
       ? error
       : new CommandError("refused", error.detail, texts.unpublishAbove(shellWord(above)));
   });
-  // A node of an earlier release ends only the folder's own publication.
-  const left = (await published()).filter((each) => each.startsWith(folder));
+  // A node of an earlier release ends only the folder's own publication, and does not refuse.
+  const left = (await published())
+    .filter((each) => each.folder.startsWith(folder) || (each.files === "all" && folder.startsWith(each.folder)))
+    .map((each) => each.folder);
   const ended = before.filter((each) => each !== folder && each.startsWith(folder) && !left.includes(each));
   output.result({ folder, published: false, ended }, [folder, ...ended.map(texts.unpublishedBelow)]);
   for (const each of left)
