@@ -45,25 +45,18 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
   }
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
-  switch (command.type) {
-    case "set-rules":
-    case "set-publication":
-    case "create-bucket":
-    case "set-bucket":
-      return [{ change: command.type, folder: command.folder }];
-    case "set-bucket-rules":
-      return [{ change: "set-rules", folder: command.folder }];
-    case "replace-rules":
-      return [{ change: "set-rules" }];
-    case "delete-bucket":
-      // The first of its two commands only prepares the deletion.
-      return command.emptyAt === undefined ? [] : [{ change: command.type, folder: command.folder }];
-    case "add-key":
-    case "remove-key":
-      return [{ change: command.type, keyId: command.keyId }];
-    default:
-      return [];
-  }
+  if (command.type === "add-key" || command.type === "remove-key")
+    return [{ change: command.type, keyId: command.keyId }];
+  return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);
+}
+
+function folderChanges(command: Command): readonly Change[] {
+  const { type } = command;
+  if (type === "set-rules" || type === "set-publication" || type === "create-bucket" || type === "set-bucket")
+    return [{ change: type, folder: command.folder }];
+  if (type === "set-bucket-rules") return [{ change: "set-rules", folder: command.folder }];
+  // The first of a deletion's two commands only prepares it.
+  return type === "delete-bucket" && command.emptyAt !== undefined ? [{ change: type, folder: command.folder }] : [];
 }
 
 function fileChanges(command: FileCommand, record: FileRecord | undefined): readonly Change[] {

@@ -6,7 +6,6 @@ import type {
   Address,
   CatalogTotals,
   ClientRecord,
-  ClientTotals,
   Command,
   DepositOutcome,
   FileRecord,
@@ -29,6 +28,7 @@ import type { DepositRequest, EditRequest } from "./file-requests.ts";
 import type { BucketVerbs } from "./folders/buckets.ts";
 import type { Grant } from "./grant.ts";
 import type { VersionVerbs } from "./history/verbs.ts";
+import type { ListPage, ListRequest, UsagePage } from "./list-types.ts";
 import type { ManyVerbs, Together } from "./many/types.ts";
 import type { AskedOfGroup } from "./order-once.ts";
 import type { PublicationVerbs } from "./publications.ts";
@@ -39,6 +39,7 @@ import type { ClientUploads } from "./uploads/client-uploads.ts";
 import type { WhatIf, WhatIfRequest } from "./what-if.ts";
 
 export type * from "./file-requests.ts";
+export type * from "./list-types.ts";
 
 /** What every change has besides its own facts. */
 export interface Asked {
@@ -117,36 +118,6 @@ export interface EditPlan {
 export interface PlannedRoom {
   readonly node: NodeId;
   readonly roomAfterBytes: number | undefined;
-}
-
-export interface ListRequest {
-  readonly grant: Grant;
-  readonly prefix: string;
-  /** Undefined: no grouping. */
-  readonly delimiter: string | undefined;
-  readonly after: string | undefined;
-  readonly limit: number;
-  /** Includes hidden names, for the door that made them. */
-  readonly withHidden?: boolean;
-  /** Whether the client has left; left out: the list is always completed. */
-  hasLeft?(): boolean;
-}
-export interface ListPage {
-  readonly records: readonly FileRecord[];
-  readonly prefixes: readonly string[];
-  readonly next: string | undefined;
-}
-
-/** What the files of a folder take. */
-export interface FolderUsage extends ClientTotals {
-  readonly prefix: string;
-  /** When what readers get of one of them last changed. */
-  readonly modifiedAt: WallMs;
-}
-/** What all files take that a page has gone through, and by folder. */
-export interface UsagePage extends ClientTotals {
-  readonly folders: readonly FolderUsage[];
-  readonly next: string | undefined;
 }
 
 /** A learner follows and stores, but does not vote: for ever, or until it has nearly caught up. */

@@ -67,7 +67,7 @@ test("Buckets: a delete marker keeps one from being deleted", async () => {
   await must("PUT", "/marked?versioning", { body: versioning("Enabled") });
   const { headers } = await must("DELETE", "/marked/never");
   assert.equal(codeOf(await door.ask("DELETE", "/marked")), "BucketNotEmpty");
-  await must("DELETE", `/marked/never?versionId=${headers["x-amz-version-id"]}`);
+  await must("DELETE", `/marked/never?versionId=${String(headers["x-amz-version-id"])}`);
   await must("DELETE", "/marked");
 });
 
