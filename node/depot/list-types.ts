@@ -1,4 +1,4 @@
-import type { ClientTotals, FileRecord } from "../catalog/types.ts";
+import type { ClientTotals, FileRecord, WallMs } from "../catalog/types.ts";
 import type { Grant } from "./grant.ts";
 
 export interface ListRequest {

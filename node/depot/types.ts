@@ -12,7 +12,6 @@ import type {
   MemberRecord,
   NodeTotals,
   Preconditions,
-  WallMs,
 } from "../catalog/types.ts";
 import type { Asker } from "../consensus/types.ts";
 import type { NodeStatus } from "../peers/status.ts";
