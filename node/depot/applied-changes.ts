@@ -52,11 +52,15 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
 
 function folderChanges(command: Command): readonly Change[] {
   const { type } = command;
-  if (type === "set-rules" || type === "set-publication" || type === "create-bucket" || type === "set-bucket")
-    return [{ change: type, folder: command.folder }];
+  if (type === "set-rules" || type === "set-publication") return [{ change: type, folder: command.folder }];
   if (type === "set-bucket-rules") return [{ change: "set-rules", folder: command.folder }];
+  if (type !== "create-bucket" && type !== "set-bucket" && type !== "delete-bucket") return [];
   // The first of a deletion's two commands only prepares it.
-  return type === "delete-bucket" && command.emptyAt !== undefined ? [{ change: type, folder: command.folder }] : [];
+  if (type === "delete-bucket" && command.emptyAt === undefined) return [];
+  // The removal of a client deletes the rules that lie in no bucket by the same command.
+  if (command.folder === "") return [{ change: "set-rules", folder: "" }];
+  // By its name it becomes part of the line of the request, which names the bucket too.
+  return [{ change: type, name: command.folder }];
 }
 
 function fileChanges(command: FileCommand, record: FileRecord | undefined): readonly Change[] {

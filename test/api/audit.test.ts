@@ -197,14 +197,15 @@ async function audited(t: TestContext) {
 }
 
 test("Audit log: names each file of a revert, and both names of a move in a batch", async (t) => {
-  const { send, changes, clock } = await audited(t);
-  const { version } = (await send("put", "/v1/files/r/old", "sound")).body;
+  const { http, client, send, changes, clock } = await audited(t);
+  await send("put", "/v1/files/r/old", "sound");
   const to = new Date(clock.wallMs()).toISOString();
   clock.advance(1000);
   await send("put", "/v1/files/r/old", "spoiled");
   await send("put", "/v1/files/r/new", "new");
   await changes();
   await send("post", "/v1/reverts", { prefix: "r/", to }).expect(200);
+  const { version } = (await http.get("/v1/records/r/old").set("Authorization", client.basic)).body;
   assert.deepEqual(await changes(), [
     { outcome: "done", change: "delete", name: "r/new" },
     { outcome: "done", change: "restore", name: "r/old", version },
@@ -301,7 +302,10 @@ test("Audit log: names the files of a client that an operator removes", async (t
   await send("put", "/v1/files/a", "a");
   await changes();
   await http.delete(`/v1/clients/${client.clientId}`).set("Authorization", `Bearer ${adminToken}`).expect(200);
-  assert.deepEqual(await changes(), [{ outcome: "done", change: "delete-version", name: "a" }]);
+  assert.deepEqual(await changes(), [
+    { outcome: "done", change: "delete-version", name: "a" },
+    { outcome: "done", change: "set-rules", folder: "" },
+  ]);
 });
 
 test("Audit log: a dry run is marked as one", async (t) => {

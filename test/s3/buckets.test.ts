@@ -238,11 +238,12 @@ test("Buckets: their changes are reported for the audit log", async () => {
   await depot.buckets.set(grant, "b/", { tags: { team: "red" } });
   await depot.rules.replace(grant, "b/", () => [{ folder: "b/logs/", removeAfterMs: 1000 }]);
   await depot.buckets.remove(grant, "b/");
-  const expected = ["create-bucket", "set-bucket", "set-rules", "delete-bucket"];
-  assert.deepEqual(
-    changes,
-    expected.map((change) => ({ change, folder: "b/" })),
-  );
+  assert.deepEqual(changes, [
+    { change: "create-bucket", name: "b/" },
+    { change: "set-bucket", name: "b/" },
+    { change: "set-rules", folder: "b/" },
+    { change: "delete-bucket", name: "b/" },
+  ]);
 });
 
 test("Buckets: a client is removed with its folders, public names, delete markers and moves", async () => {

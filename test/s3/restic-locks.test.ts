@@ -88,5 +88,9 @@ test("Add-only key: while versioning is suspended, deleting a lock file spares a
   await store("paused/locks/", "8");
   await door.ask("PUT", "/paused?versioning", { body: versioning("Suspended") });
   for (const _ of ["the lock", "nothing"]) assert.equal(await statusOf("DELETE", name, { as }), 204);
-  assert.equal((await door.ask("GET", `/${name}?versionId=null`)).text, "a backup");
+  // The delete marker is `null`, so the older version has an id of its own.
+  const { text } = await door.ask("GET", "/paused?versions");
+  const ids = [...text.matchAll(/<Version>.*?<VersionId>([^<]+)</g)].map(([, id]) => id);
+  const versions = await Promise.all(ids.map(async (id) => (await door.ask("GET", `/${name}?versionId=${id}`)).text));
+  assert.deepEqual(versions, ["8", "a backup"]);
 });
