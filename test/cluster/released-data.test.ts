@@ -103,7 +103,7 @@ test("Upgrade: data of level 3 gives the same answers before the level is raised
   const mustAnswer = async () => {
     await mustHaveFiles(cluster, expected);
     for (const [name, { sha256 }] of Object.entries(objects)) {
-      const as = { id: owner.clientId, secret: owner.secret };
+      const as: KeptRequest["as"] = { id: owner.clientId, secret: owner.secret };
       assert.equal(sha256Of((await ask({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
     }
     for (const [at, { request: kept, status, sha256, has = [] }] of answers.entries()) {

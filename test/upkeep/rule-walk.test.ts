@@ -207,3 +207,31 @@ test("Rules: an upload stays where the rule that would end it is withdrawn while
   await ruled.rule("logs/", { removeAfterMs: dayMs, endUploadsMs: dayMs });
   assert.deepEqual(await ruled.pass(), ["remove logs/1"]);
 });
+
+test("Rules: a locked file keeps its count, and is not proposed until its lock ends", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + dayMs } } as const;
+  await cluster.deposit(0, "a/locked", Buffer.from("1"), { attributes });
+  await ruled.rule("a/", { replicas: one });
+  assert.deepEqual(await ruled.pass(), []);
+  cluster.clock.advance(2 * dayMs);
+  assert.deepEqual(await ruled.pass(), ["edit a/locked"]);
+});
+
+test("Rules: hundreds of folders cost a few reads each, and none while no rule changes", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const { catalog } = cluster.node(0).replication;
+  const count = 200;
+  for (let at = 0; at < count; at++) await ruled.rule(`${at}/`, { replicas: three });
+  for (let at = 0; at < 20; at++) await cluster.deposit(0, `${at}/a`, Buffer.from("1"));
+  const reads = async () => {
+    const before = catalog.gets + catalog.rowsRead;
+    cluster.clock.advance(20_000);
+    await ruled.pass();
+    return catalog.gets + catalog.rowsRead - before;
+  };
+  assert.ok((await reads()) < 4 * count);
+  assert.ok((await reads()) < 10);
+});

@@ -279,7 +279,7 @@ describe("membership supervisor", () => {
     await group.pass(2);
     assert.deepEqual(group.proposed, [], "no node has been well for long");
     await group.pass(10);
-    assert.deepEqual(group.proposed, ["raise-level"]);
+    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
     assert.equal(readLevel(group.replication.catalog), currentLevel);
     await group.supervisor.stop();
   });
@@ -294,7 +294,7 @@ describe("membership supervisor", () => {
       group.replication.follow(leader);
       await group.pass(3);
     }
-    assert.deepEqual(group.proposed, ["raise-level"]);
+    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
     await group.supervisor.stop();
   });
 
