@@ -91,15 +91,18 @@ export function epochForAcl(view: CatalogView, index: LogIndex, clientId: Client
   return aclEpochAt(view, clientId, name) ?? index;
 }
 
-/** Whether a folder's publication may show anything whose name begins with `prefix`, which lies below the folder. */
+/**
+ * Whether a folder's publication may show anything whose name begins with `prefix`, which lies below the folder. The ACLs of
+ * single files are left out: finding them takes a scan, which is the proposer's job.
+ */
 export function exposes({ prefix: folder, publication }: Folder, prefix: string): boolean {
   if (publication === undefined || !prefix.startsWith(folder)) return false;
-  const { reads = [], lists = [], readsMarked, isListedByAcl } = publication;
+  const { reads = [], lists = [], isListedByAcl } = publication;
   const inner = prefix.slice(folder.length);
   const overlaps = (beginning: string) => inner.startsWith(beginning) || beginning.startsWith(inner);
   const mayMatch = (pattern: string) =>
     pattern.includes("*") ? overlaps(pattern.slice(0, pattern.indexOf("*"))) : pattern.startsWith(inner);
-  return readsMarked === true || isListedByAcl === true || lists.some(overlaps) || reads.some(mayMatch);
+  return isListedByAcl === true || lists.some(overlaps) || reads.some(mayMatch);
 }
 
 /** Buckets and files from before level 4 store none, and share the epoch 0. */

@@ -1,16 +1,17 @@
 import { DepositoError, hasCode } from "../base/errors.ts";
-import type { Folder } from "../catalog/folders/folder.ts";
+import { bucketOf, type Folder } from "../catalog/folders/folder.ts";
 import { allFolders, readFolder } from "../catalog/folders/lookup.ts";
 import { nameBefore } from "../catalog/names.ts";
 import type { Publication, PublicationChange, PublicName } from "../catalog/publications.ts";
 import type { FileRecord } from "../catalog/types.ts";
-import { accessTo, hasPublicAcl, type PublicAccess } from "../catalog/visibility.ts";
+import { accessTo, aclEpochAt, hasPublicAcl, type PublicAccess } from "../catalog/visibility.ts";
 import { requireWhole } from "./allowed.ts";
 import { requireFewFolders } from "./folders/limits.ts";
 import type { FolderOptions } from "./folders/options.ts";
 import { Grant } from "./grant.ts";
+import { list } from "./list.ts";
 import { type AskedSetting, orderSetting } from "./order-once.ts";
-import { withBlocks } from "./released/buckets.ts";
+import { isReleased, withBlocks } from "./released/buckets.ts";
 import type { SharedBarrier } from "./shared-barrier.ts";
 
 /** The folders that a client shows to everyone. A key that may not do all that the client may is refused. */
@@ -41,6 +42,7 @@ export function publicationVerbs(options: FolderOptions, barrier: SharedBarrier)
       const current = () => publicationOf(readFolder(catalog, clientId, folder));
       const isNew = typeof change.name === "string" && current() === undefined;
       await requireFewFolders(catalog, clientId, "publication", isNew ? 1 : 0);
+      if (change.name === null) await requireNoPublicAcl(options, grant, folder, asked);
       const terms = { ...withBlocks(options, grant, folder), ...change };
       try {
         await orderSetting(replication, { type: "set-publication", clientId, folder, ...terms }, asked, grant);
@@ -58,6 +60,39 @@ export function publicationVerbs(options: FolderOptions, barrier: SharedBarrier)
       return Grant.ofEveryone(catalog, name);
     },
   };
+}
+
+const namesAtOnce = 1000;
+
+/** The log refuses to unpublish what a folder above shows, but cannot look for ACLs. @throws {DepositoError} `forbidden` */
+async function requireNoPublicAcl(
+  options: FolderOptions,
+  grant: Grant,
+  prefix: string,
+  { hasLeft = () => false, commands }: AskedSetting,
+): Promise<void> {
+  const { catalog } = options.replication;
+  const { clientId } = grant;
+  const bucket = bucketOf(prefix);
+  if (prefix === bucket || isReleased(options) || aclEpochAt(catalog, clientId, prefix) === undefined) return;
+  if (commands?.former(catalog)?.type === "done") return;
+  for (let after: string | undefined, isLast = false; !isLast; isLast = after === undefined) {
+    const page = await list(catalog, options.turns, {
+      grant,
+      prefix,
+      delimiter: undefined,
+      after,
+      limit: namesAtOnce,
+      hasLeft,
+    });
+    const file = page.records.find((each) => hasPublicAcl(catalog, clientId, each.name, each));
+    if (file !== undefined)
+      throw new DepositoError(
+        "forbidden",
+        `${file.name} is public by its ACL: make that private, or unpublish ${bucket}`,
+      );
+    after = page.next;
+  }
 }
 
 function publicationOf(folder: Folder | undefined): Publication | undefined {

@@ -164,6 +164,19 @@ test("Buckets: an ACL that unpublish has ended stays private until it is set aga
   assert.equal(await anonymous("/site/wages"), 200);
 });
 
+test("Buckets: a folder is unpublished unless a file in it is public by its ACL", async () => {
+  const { must, anonymous, api } = await openBuckets();
+  await must("PUT", "/mixed");
+  for (const key of ["logo", "inner/open"]) await must("PUT", `/mixed/${key}`, { headers: publicRead, body: "x" });
+  await api.ask("PUT", "/v1/public-folders/mixed/inner/", { headers: json, body: '{"name":"inner"}' });
+  const refused = await api.ask("DELETE", "/v1/public-folders/mixed/inner/");
+  assert.equal(refused.status, 403);
+  assert.match(refused.text, /mixed\/inner\/open is public by its ACL/);
+  await must("PUT", "/mixed/inner/open?acl", { headers: { "x-amz-acl": "private" } });
+  assert.equal((await api.ask("DELETE", "/v1/public-folders/mixed/inner/")).status, 204);
+  assert.deepEqual([await anonymous("/inner/open"), await anonymous("/mixed/logo")], [403, 200]);
+});
+
 test("Buckets: a public upload to a missing bucket or an invalid key publishes nothing, nor does a deletion", async () => {
   const { must, status, depot, cluster, listed } = await openBuckets();
   await must("PUT", "/there");
