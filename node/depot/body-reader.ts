@@ -45,12 +45,18 @@ export class BodyReader {
   #facts: ReceivedFacts | undefined;
   #whole: Uint8Array | undefined;
   #refuse: (facts: ReceivedFacts) => void = () => undefined;
+  #limit: { readonly bytes: number; readonly error: () => DepositoError } | undefined;
 
   constructor(announced: Announced, maxFileBytes: number) {
     this.#announced = announced;
     this.#maxFileBytes = maxFileBytes;
     this.#chunks = announced.body[Symbol.asyncIterator]();
     this.#text = announced.terms.contentType === undefined ? new TextCheck() : undefined;
+  }
+
+  /** A body that grows beyond `bytes` ends with that error. */
+  limitTo(bytes: number, error: () => DepositoError): void {
+    this.#limit = { bytes, error };
   }
 
   /** What `refuse` throws once the facts are known ends the body with that error, as a wrong digest does. */
@@ -128,6 +134,7 @@ export class BodyReader {
     if (taken.value.length === 0) return;
     this.#sizeBytes += taken.value.length;
     if (this.#sizeBytes > this.#maxFileBytes) throw tooLarge(this.#maxFileBytes);
+    if (this.#limit !== undefined && this.#sizeBytes > this.#limit.bytes) throw this.#limit.error();
     if (declaredBytes !== undefined && this.#sizeBytes > declaredBytes) throw this.#sizeMismatch(declaredBytes);
     this.#text?.update(taken.value);
     this.#waiting.push(taken.value);

@@ -27,6 +27,8 @@ export interface CopyPlan extends Pick<Asked, "whenLeft" | "hasSent"> {
   readonly count: number;
   /** How many must be durable before the deposit may be ordered. */
   readonly enough: number;
+  /** What a limited key may send at most, where its body has no declared length. */
+  readonly mostBytes?: number | undefined;
 }
 
 /** Copies on disk that no command has named yet. */

@@ -15,7 +15,7 @@ import { readFile } from "../catalog/tables.ts";
 import type { BlobFacts, Command, FileRecord, Outcome, Preconditions } from "../catalog/types.ts";
 import { isAtHand } from "./at-hand.ts";
 import { DecidedElsewhere, isUnconditional, order, type Sight } from "./change.ts";
-import { chooseNodes, requireTakers } from "./choose-nodes.ts";
+import { chooseNodesFor, requireReserve, requireTakers } from "./choose-nodes.ts";
 import { addCopies, type CopyPlan, type DurableCopies, discardCopies } from "./copies.ts";
 import { planCount } from "./count-change.ts";
 import type { DepotOptions } from "./options.ts";
@@ -101,7 +101,7 @@ export class DepositOrder {
     const { sha256, sizeBytes } = standing.blob;
     const { ranking, release } = await this.#ledger.planned(() => {
       const { copyTo, ranking } = planCount(this.#options, this.#ledger, standing, this.#count);
-      return { ranking, release: this.#ledger.hold({ nodes: copyTo, sizeBytes }) };
+      return { ranking, release: this.#ledger.hold({ nodes: copyTo, sizeBytes, grant: this.#asked.grant }) };
     });
     const command = { blobId: undefined, sha256, sizeBytes, copies: [], ranking };
     const outcome = await this.#propose(command).finally(release);
@@ -127,12 +127,13 @@ export class DepositOrder {
   plan(blobId: BlobId, sizeBytes: number): CopyPlan {
     const count = this.#copiesBeside(this.#standing);
     const enough = enoughCopies(count, this.#options.replication.members());
-    const choose = (key: BlobId) => chooseNodes(this.#options, key, sizeBytes);
+    const choose = (key: BlobId) => chooseNodesFor(this.#options, this.#asked.grant, key, sizeBytes);
     const chosen = this.#asked.batch?.chosen(blobId, sizeBytes, choose) ?? choose(blobId);
+    const mostBytes = requireReserve(chosen, count);
     requireTakers(chosen, enough, sizeBytes);
     const { takers, ranking, lives } = chosen;
     const { grant, whenLeft, hasSent } = this.#asked;
-    return { clientId: grant.clientId, whenLeft, hasSent, blobId, takers, ranking, lives, count, enough };
+    return { clientId: grant.clientId, whenLeft, hasSent, blobId, takers, ranking, lives, count, enough, mostBytes };
   }
 
   /**

@@ -29,6 +29,7 @@ import { formerDeposit, onlyOver, refuseOtherBytes, repeatedDeposit } from "./re
 import { parseCount } from "./replica-count.ts";
 import type { RoomLedger } from "./room-ledger.ts";
 import type { DepositAnswer, DepositRequest } from "./types.ts";
+import { reserveRefusal } from "./undo-reserve.ts";
 
 /** A body up to this size is held in memory and sent to each node in one piece. */
 const smallBytes = 64 * 1024;
@@ -120,6 +121,7 @@ async function depositBody(
     if (made !== undefined) return await order.withCopies(plan, made);
   }
   const plan = order.plan(blobId ?? newBlobId(options.chance), declaredBytes ?? 0);
+  if (plan.mostBytes !== undefined) body.limitTo(plan.mostBytes, reserveRefusal);
   request.wantBody();
   const bytes = isSmall(request) || declaredBytes === undefined ? await body.whole(smallBytes) : undefined;
   if (bytes === undefined) return await order.withCopies(plan, await streamCopies(options, plan, body, declaredBytes));

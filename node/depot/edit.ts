@@ -47,7 +47,7 @@ async function orderEdit(
   const { clientId } = grant;
   const { ranking, release } = await ledger.planned(() => {
     const { copyTo, sizeBytes, ranking } = plan(options, ledger, request);
-    return { ranking, release: ledger.hold({ nodes: copyTo, sizeBytes }) };
+    return { ranking, release: ledger.hold({ nodes: copyTo, sizeBytes, grant }) };
   });
   try {
     const replicas = parseCount(terms.replicas, options.replication.members());
@@ -84,7 +84,7 @@ export async function planEdit(options: DepotOptions, ledger: RoomLedger, reques
 
 function foreseen(options: DepotOptions, ledger: RoomLedger, request: EditRequest): EditPlan {
   const { replicas, copyTo, freeOn, sizeBytes } = plan(options, ledger, request);
-  ledger.require({ nodes: copyTo, sizeBytes });
+  ledger.require({ nodes: copyTo, sizeBytes, grant: request.grant });
   const after = (changeBytes: number) => (node: CountChange["copyTo"][number]) => {
     const roomBytes = ledger.roomBytes(node);
     return { node, roomAfterBytes: roomBytes === undefined ? undefined : roomBytes + changeBytes };
