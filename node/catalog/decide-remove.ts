@@ -88,7 +88,8 @@ export function decideRemoveEntry(draft: Draft, { index }: FileContext, command:
   else changeEvent(draft, entry, undefined);
   if (next?.type === "version") draft.changeFile(next.record, madeCurrent(next.record, name, index, command));
   if (next?.type === "marker") makeLatest(draft, next);
-  return { type: "done" };
+  const removed = entry.type === "version" ? entry.record : undefined;
+  return { type: "done", entries: { removed, current: next?.type === "version" ? next.record : undefined } };
 }
 
 function isLatestMarker(draft: Draft, { clientId, name, entry, wasLatest }: RemoveEntry): boolean {

@@ -1,3 +1,4 @@
+import type { LogIndex } from "../base/ids.ts";
 import { decideAddKey, decideNoteUses, decideRemoveKey, provenByKey } from "./decide-access-keys.ts";
 import {
   decideEditClient,
@@ -99,7 +100,7 @@ export function decide(draft: Draft, at: DecisionContext & { readonly command: S
     case "move-replicas":
       return decideMove(draft, command);
     case "raise-level":
-      return decideRaiseLevel(draft, command);
+      return decideRaiseLevel(draft, index, command);
     case "reassign-replicas":
       return decideReassign(draft, command);
     case "forget-replicas":
@@ -125,10 +126,14 @@ export function decideCollectionFence(
  * Raises the level of the group, whose rules hold for all later entries.
  * @throws {DepositoError} `data-directory-foreign`: this node is too old for its group, and must end before it decides any of them.
  */
-export function decideRaiseLevel(draft: Draft, { level }: Extract<Command, { type: "raise-level" }>): Outcome {
+export function decideRaiseLevel(
+  draft: Draft,
+  index: LogIndex,
+  { level }: Extract<Command, { type: "raise-level" }>,
+): Outcome {
   const before = readLevel(draft);
   if (knownLevel(level) <= before) return { type: "done" };
   draft.putLevel(level);
-  if (hasStoredModel(level) && !hasStoredModel(before)) draft.write(migrationKey, encodeFields([]));
+  if (hasStoredModel(level) && !hasStoredModel(before)) draft.write(migrationKey, encodeFields([index]));
   return { type: "done" };
 }

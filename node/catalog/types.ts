@@ -246,7 +246,7 @@ export interface FileContext {
 /** The result of `decide`: replicated data, the same on every node. */
 export type Outcome =
   /** `marker`: the delete marker of S3 that a removal has left. */
-  | { readonly type: "done"; readonly marker?: Marker }
+  | { readonly type: "done"; readonly marker?: Marker; readonly entries?: RemovedEntry }
   | { readonly type: "deposited"; readonly how: DepositOutcome; readonly record: FileRecord }
   | { readonly type: "edited"; readonly record: FileRecord }
   /** The file does not have identical bytes, so the door must store them. */
@@ -354,4 +354,10 @@ export interface CatalogReader extends CatalogView {
     readonly before: Uint8Array;
     readonly limit: number;
   }): Promise<readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]>;
+}
+
+/** For the audit log: the version that `remove-entry` has removed, and the one that has become current in its place. */
+export interface RemovedEntry {
+  readonly removed: FileRecord | undefined;
+  readonly current: FileRecord | undefined;
 }

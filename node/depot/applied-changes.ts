@@ -3,7 +3,7 @@ import type { BlobId, Version } from "../base/ids.ts";
 import type { KeyId } from "../catalog/access-keys.ts";
 import { originOf } from "../catalog/file-changes.ts";
 import { isHidden, nameBefore, versionIn } from "../catalog/names.ts";
-import type { Command, FileCommand, FileRecord, Outcome } from "../catalog/types.ts";
+import type { Command, CommandOf, FileCommand, FileRecord, Outcome, RemovedEntry } from "../catalog/types.ts";
 
 export interface Change {
   readonly change:
@@ -43,6 +43,8 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     const results = outcome?.type === "batch" ? outcome.results : [];
     return command.commands.flatMap((each, at) => changesOf(each, results[at]?.outcome));
   }
+  if (command.type === "remove-entry")
+    return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
   if (command.type === "add-key" || command.type === "remove-key")
@@ -63,13 +65,32 @@ function folderChanges(command: Command): readonly Change[] {
   return [{ change: type, name: command.folder }];
 }
 
-function fileChanges(command: FileCommand, record: FileRecord | undefined): readonly Change[] {
+function entryChanges(
+  { name, entry }: CommandOf<"remove-entry">,
+  entries: RemovedEntry | undefined,
+): readonly Change[] {
+  if (entry.type === "moved") return [];
+  const { removed, current } = entries ?? {};
+  const change = entry.type === "marker" ? "delete-marker" : "delete-version";
+  const deleted: Change = { change, name, version: entry.position, versionId: versionIdOf(removed) };
+  if (current === undefined) return [deleted];
+  return [deleted, { change: "restore", name, version: originOf(current).version, versionId: versionIdOf(current) }];
+}
+
+function versionIdOf(record: FileRecord | undefined): BlobId | undefined {
+  return record?.s3Version === "own" ? record.blob.blobId : undefined;
+}
+
+function fileChanges(
+  command: Exclude<FileCommand, { type: "remove-entry" }>,
+  record: FileRecord | undefined,
+): readonly Change[] {
   const name = nameBefore(command.name) ?? command.name;
   // The parts of unfinished uploads are no files to their client.
   if (isHidden(name)) return [];
   const isNoncurrent = name !== command.name;
   const version = isNoncurrent ? versionIn(command.name) : record && originOf(record).version;
-  const ids = { version, versionId: record?.s3Version === "own" ? record.blob.blobId : undefined };
+  const ids = { version, versionId: versionIdOf(record) };
   switch (command.type) {
     case "deposit":
       return [{ change: "deposit", name, ...ids }];
@@ -79,12 +100,6 @@ function fileChanges(command: FileCommand, record: FileRecord | undefined): read
         : [{ change: "delete", name }];
     case "restore":
       return [{ change: "restore", name, ...ids }];
-    case "remove-entry": {
-      const { type, position: version } = command.entry;
-      return type === "moved"
-        ? []
-        : [{ change: type === "marker" ? "delete-marker" : "delete-version", name, version }];
-    }
     case "edit": {
       const { newName = command.name, replaces } = command;
       if (newName === command.name) return [{ change: "edit", name, ...ids }];

@@ -141,3 +141,14 @@ for (const level of [3, 4])
     await must("PUT", "/again", { headers: { ...invocation, ...publicRead, "amz-sdk-request": "attempt=2" } });
     assert.equal(await anonymous("/again"), 403);
   });
+
+test("Upgrade: a marker file that an add-only key writes during the migration sets nothing", async () => {
+  const buckets = await openBuckets(3);
+  const as = await buckets.key("add");
+  await buckets.must("PUT", "/all-files/files/one", { body: "x" });
+  await raise(buckets);
+  await buckets.must("PUT", "/all-files/files/", { as, headers: { "x-amz-tagging": "a=b" } });
+  assert.deepEqual(await buckets.settings("files"), []);
+  await migrate(buckets);
+  assert.deepEqual(await buckets.settings("files"), []);
+});

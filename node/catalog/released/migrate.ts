@@ -8,7 +8,7 @@ import type { Draft } from "../draft.ts";
 import { originOf } from "../file-changes.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { readPrefixes } from "../folders/lookup.ts";
-import { putFolder } from "../folders/write.ts";
+import { putFolder, putFolders } from "../folders/write.ts";
 import { isS3Version, type Marker, namedAtOf, readMarkerPositions } from "../history/entries.ts";
 import { changeEvent } from "../history/write.ts";
 import { migrationKey, publicationsKey } from "../keys.ts";
@@ -43,7 +43,7 @@ export function migrateBucket(draft: Draft, index: LogIndex, clientId: ClientId,
     const folders = releasedFolders(draft, clientId);
     draft.putPublications(clientId, []);
     draft.putRules(client, []);
-    for (const folder of folders) putFolder(draft, index, clientId, folder);
+    putFolders(draft, index, clientId, folders);
   }
   const marked = readPrefixes(draft, clientId, bucket).length === 0 ? markedBucket(draft, clientId, bucket) : undefined;
   if (marked !== undefined) putFolder(draft, index, clientId, marked);

@@ -52,7 +52,7 @@ export const storedModel: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/released/migrate.ts",
-        from: "for (const folder of folders) putFolder(draft, index, clientId, folder);",
+        from: "putFolders(draft, index, clientId, folders);",
         to: "void folders;",
       },
     ],
