@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { refusedByNew } from "../existing-name.ts";
 import { wholeNumber, withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -35,7 +36,12 @@ export function addCp(program: Command): void {
 async function copyOne(session: Session, name: string, to: string, { new: isNew, replicas }: CpOptions): Promise<void> {
   const { output, signal } = session;
   const overwrite = isNew === true ? false : undefined;
-  const answer = await session.client().copy(name, to, { overwrite, replicas, signal });
+  const answer = await session
+    .client()
+    .copy(name, to, { overwrite, replicas, signal })
+    .catch((error: unknown) => {
+      throw isNew === true ? refusedByNew(error, to) : error;
+    });
   const { outcomes } = output.texts;
   const outcome = answer.outcome === "unchanged" ? "unchanged" : "copied";
   const replaced = answer.outcome === "replaced" ? [`${outcomes.replaced}  ${to}`] : [];

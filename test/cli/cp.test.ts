@@ -74,3 +74,18 @@ test("Command line: cp says when it replaced a file", async () => {
   for (const name of ["a", "b"]) await client.put(name, name);
   assert.equal((await run(["cp", "a", "b"])).stdout, "copied  a → b\nreplaced  b\n");
 });
+
+test("Command line: cp --new names the file that exists, and the option", async () => {
+  const { client, run } = await startPerson();
+  for (const name of ["p/top", "p/.env", "q/top"]) await client.put(name, name);
+  for (const [from, to, existing] of [
+    ["p/top", "p/.env", "p/.env"],
+    ["p/", "q/", "q/top"],
+  ] as const) {
+    const { code, stderr } = await run(["cp", from, to, "--new"]);
+    assert.equal(code, 5);
+    assert.ok(stderr.includes(`${existing} already exists, and --new does not replace it`), stderr);
+  }
+  const { stdout, stderr } = await run(["cp", "p/top", "p/.env", "--new", "--json"]);
+  assert.match(stdout + stderr, /"precondition-failed"/);
+});
