@@ -16,6 +16,38 @@ export interface TargetFolder {
 /** `named`: the user gave the path of this very file, which may be a link, a pipe or a device. */
 export type DownloadTarget = TargetFolder | "named";
 
+class UnfollowedLink extends CommandError {
+  readonly link: string;
+
+  constructor(link: string) {
+    const hint = "remove the link, or let --copy-links write to what it leads to";
+    super("conflict", `${link} is a link here, and is not followed`, hint);
+    this.link = link;
+  }
+}
+
+/** The links that a command has reported as failures. Each is reported once, however many files it keeps from being written. */
+export class ReportedLinks {
+  readonly #paths = new Set<string>();
+
+  add(path: string): void {
+    this.#paths.add(resolve(path));
+  }
+
+  /** Runs `write`, and passes on what it throws, except the refusal of a link that has been reported. */
+  async once(write: () => Promise<void>): Promise<void> {
+    try {
+      await write();
+    } catch (error) {
+      if (error instanceof UnfollowedLink) {
+        if (this.#paths.has(resolve(error.link))) return;
+        this.add(error.link);
+      }
+      throw error;
+    }
+  }
+}
+
 /**
  * Decides whether a download may create, replace or change `path`. `retrieveFile` calls it for every file.
  * @throws {CommandError} `conflict` if the path leads out of the target, to something excluded, or to a pipe or a device
@@ -58,12 +90,7 @@ function followed(
     const resolved = entry && realPathOf(next);
     const isFollowed = links === "all" || (links === "inside" && resolved !== undefined && isWithin(root, resolved));
     const isLink: boolean = entry?.isSymbolicLink() === true;
-    if (isLink && !isFollowed)
-      throw new CommandError(
-        "conflict",
-        `${join(folder, ...parts.slice(0, at + 1))} is a link here, and is not followed`,
-        "remove the link, or let --copy-links write to what it leads to",
-      );
+    if (isLink && !isFollowed) throw new UnfollowedLink(join(folder, ...parts.slice(0, at + 1)));
     real = resolved ?? next;
     existing = isLink ? statSync(real, { throwIfNoEntry: false }) : entry;
   }

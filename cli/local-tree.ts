@@ -38,6 +38,8 @@ export interface TreeOptions {
   readonly signal: AbortSignal | undefined;
   /** Called with the reason for each entry that is left out. */
   readonly onLeftOut: (error: unknown) => void;
+  /** Called, after `onLeftOut`, with the path of such an entry if it is a link. */
+  readonly onLinkLeftOut?: ((path: string) => void) | undefined;
   /** What is found there is left out, unless the folder itself lies there. */
   readonly own?: OwnPlaces | undefined;
   /** Called with the path of each such place. */
@@ -84,7 +86,11 @@ async function* filesIn(level: Level, root: Level, options: TreeOptions): AsyncG
       continue;
     }
     if (options.skipLinks === true && entry.isSymbolicLink()) continue;
-    const found = await look(entry, level, root, options.copyLinks).catch(leaveOut);
+    const found = await look(entry, level, root, options.copyLinks).catch((error: unknown) => {
+      leaveOut(error);
+      if (entry.isSymbolicLink()) options.onLinkLeftOut?.(join(level.path, entry.name.toString()));
+      return undefined;
+    });
     if (found === undefined) continue;
     if ("above" in found) yield* filesIn(found, root, options);
     else if (own?.has(found.real) === true) onOwn?.(found.path);

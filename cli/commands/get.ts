@@ -5,6 +5,7 @@ import type { ByteRange } from "../../client/index.ts";
 import { checkName } from "../../client/names.ts";
 import { CommandError } from "../command-error.ts";
 import { canAsk, confirm } from "../confirm.ts";
+import { ReportedLinks } from "../download-target.ts";
 import { sizeText } from "../format.ts";
 import { byName } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
@@ -113,9 +114,10 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   const limit = options.output === "-" ? 1 : (options.parallel ?? paceOf(count, totalBytes));
   const sparesOther = options.keep === true || (options.force !== true && canAsk(session));
   const spared: Destination[] = [];
+  const links = new ReportedLinks();
   const one = async (destination: Destination) => {
     const transfer = board.begin(destination.name);
-    await session.attempt(destination.name, async () => {
+    const write = async () => {
       const mayShorten = destination.target === "named" && options.keep !== true;
       if (options.range !== undefined && !mayShorten) await refuseToShorten(destination);
       const retrieved = await byName(session, destination.name, (name) =>
@@ -123,7 +125,8 @@ async function get(session: Session, names: readonly string[], options: GetOptio
       );
       if (retrieved.isSpared === true) spared.push(destination);
       else tell(session, destination, retrieved);
-    });
+    };
+    await session.attempt(destination.name, () => links.once(write));
     transfer.end();
   };
   const likeOf = options.preserve === true ? factsOfSource : undefined;

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandError } from "../command-error.ts";
+import { ReportedLinks } from "../download-target.ts";
 import { noneUnder } from "../list-under.ts";
 import type { Scope } from "../option-rules.ts";
 import { copyLinks, wholeNumber, withCommonOptions } from "../options.ts";
@@ -81,10 +82,11 @@ function gather(pattern: string, former: readonly string[]): readonly string[] {
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
   const sides = sidesOf(from, to);
   const { copyLinks, skipLinks, dryRun = false } = options;
-  const isExcluded = await excluding(options.exclude, patternRoot(session, sides));
+  const isExcluded = await excluding(options.exclude, patternRoot(sides));
   const choice: Choice = { isExcluded, copyLinks, skipLinks, dryRun };
   const way = sides.isUp ? upward(session, sides, options) : downward(session, sides, choice);
-  const locals = await localFiles(session, sides, choice);
+  const links = new ReportedLinks();
+  const locals = await localFiles(session, sides, choice, links);
   const pairs = paired(locals, await remoteFiles(session, sides, choice));
   const wanted = pairs.filter((pair) => way.isSource(pair));
   const surplus = pairs.filter((pair) => !way.isSource(pair) && way.isRemovable(pair));
@@ -96,7 +98,7 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   // These come last, because nothing is deleted before all others are there.
   const last = sides.isUp || dryRun ? new Set<SyncPair>() : needingRoom(compared, removed, wanted);
   const others = compared.filter((pair) => !last.has(pair));
-  const run = new SyncRun(session, way, { dryRun, parallel: options.parallel });
+  const run = new SyncRun(session, way, { dryRun, parallel: options.parallel, links });
   run.skip(needs.get("nothing")?.length ?? 0);
   await run.bring(updated, "update");
   await run.bring(others, "bytes");

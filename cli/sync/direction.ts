@@ -4,6 +4,8 @@ import type { SyncPair } from "./side-files.ts";
 /** What a sync did to a file. `same`: its bytes and its replica count, though its time or permissions may have been updated. */
 export type SyncOutcome = "copied" | "recounted" | "same";
 
+export type Removal = "removed" | "kept";
+
 /** What a file needs, judged by the two listings: nothing, an `update` that reads no bytes, or a comparison of its `bytes`. */
 export type Need = "nothing" | "update" | "bytes";
 
@@ -23,6 +25,6 @@ export interface Direction {
   predict(pair: SyncPair, need: Need): Promise<SyncOutcome>;
   /** Whether a file that the side that is copied does not have may go. */
   isRemovable(pair: SyncPair): boolean;
-  /** Removes a file that the side that is copied does not have. */
-  remove(pair: SyncPair): Promise<void>;
+  /** Removes a file that the side that is copied does not have. `kept`: it turned out to hold a file that is wanted. */
+  remove(pair: SyncPair): Promise<Removal>;
 }

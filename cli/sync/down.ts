@@ -9,7 +9,7 @@ import { factsOfSource, type OwnFacts } from "../own-facts.ts";
 import { retrieveFile } from "../retrieve-file.ts";
 import type { Session } from "../session.ts";
 import type { Direction } from "./direction.ts";
-import { linkOnTheWay } from "./links.ts";
+import { hasLinkOnTheWay } from "./links.ts";
 import { hasSameBytes, isCopyOf } from "./same-file.ts";
 import type { Choice, RemoteFile, SyncPair } from "./side-files.ts";
 import type { Sides } from "./sides.ts";
@@ -61,23 +61,26 @@ export function downward(session: Session, { folder }: Sides, { copyLinks, skipL
       return need === "update" || (await hasSameBytes(pair, session.signal)) ? "same" : "copied";
     },
     // What a link to a folder leads to is also elsewhere.
-    isRemovable: ({ place }) => linkOnTheWay(folder, dirname(place)) === undefined,
+    isRemovable: ({ place }) => !hasLinkOnTheWay(folder, dirname(place)),
     remove: async (pair) => {
       const path = pathOf(pair);
       // Where a disk takes `A` for `a`, this is a file that has just been retrieved.
-      if (places.has(path)) return;
+      if (places.has(path)) return "kept";
       await rm(path);
       output.result({ path, outcome: "removed" }, `${texts.outcomes.removed}  ${path}`);
-      for (let above = dirname(pair.place); above !== "."; above = dirname(above))
-        if (
-          !(await rmdir(join(folder, above)).then(
-            () => true,
-            () => false,
-          ))
-        )
-          return;
+      await removeEmptyFolders(folder, dirname(pair.place));
+      return "removed";
     },
   };
+}
+
+/** Removes the folder at `place` and those above it, as far as they are empty. */
+async function removeEmptyFolders(folder: string, place: string): Promise<void> {
+  try {
+    for (let above = place; above !== "."; above = dirname(above)) await rmdir(join(folder, above));
+  } catch {
+    // It holds something else, and so do those above it.
+  }
 }
 
 function factsIn(file: RemoteFile): OwnFacts {

@@ -7,7 +7,7 @@ export interface PatternRoot {
   /** For messages. */
   readonly name: string;
   /** Whether `path`, the beginning of a pattern up to a `/`, stands for the folder itself. */
-  isNamedBy(path: string): Promise<boolean>;
+  isNamedBy(path: string): boolean;
 }
 
 const mostGlobs = 1000;
@@ -36,9 +36,9 @@ export async function excluding(patterns: readonly string[], root: PatternRoot):
     const pattern = process.platform === "win32" ? typed.replaceAll("\\", "/") : typed;
     const alternatives = braceExpand(pattern, { braceExpandMax: mostGlobs + 1 });
     const asText = (path: string) => path.replaceAll(/[[\]\\]/g, "\\$&"); // `[id].tsx` is a common name
-    const found = (await pathsIn(root, pattern)).map(asText);
+    const found = pathsIn(root, pattern).map(asText);
     for (const alternative of alternatives) {
-      const paths = await pathsIn(root, alternative);
+      const paths = pathsIn(root, alternative);
       if (paths.length === 0) throw matchesNothing(alternative, root);
       found.push(...paths);
     }
@@ -58,11 +58,11 @@ export async function excluding(patterns: readonly string[], root: PatternRoot):
 }
 
 /** The pattern as paths from the top of the folder: as it is written, and without the folder's own path if it begins with that. */
-async function pathsIn(root: PatternRoot, pattern: string): Promise<readonly string[]> {
+function pathsIn(root: PatternRoot, pattern: string): readonly string[] {
   const isAnywhere = !pattern.replace(/\/$/, "").includes("/");
   const paths = [pattern];
   for (const { index } of pattern.matchAll(/\/(?=.)/gs))
-    if (await root.isNamedBy(pattern.slice(0, index + 1))) paths.push(pattern.slice(index + 1));
+    if (root.isNamedBy(pattern.slice(0, index + 1))) paths.push(pattern.slice(index + 1));
   return paths
     .map((path) => posix.join(".", path))
     .filter((path) => !/^\.\.?(\/|$)/.test(path))

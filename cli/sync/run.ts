@@ -1,12 +1,14 @@
+import type { ReportedLinks } from "../download-target.ts";
 import { inParallel } from "../in-parallel.ts";
 import { Pace, paceOf } from "../pace.ts";
 import type { Session } from "../session.ts";
-import type { Direction, Need, SyncOutcome } from "./direction.ts";
+import type { Direction, Need, Removal, SyncOutcome } from "./direction.ts";
 import type { SyncPair } from "./side-files.ts";
 
 interface RunOptions {
   readonly dryRun: boolean;
   readonly parallel: number | undefined;
+  readonly links: ReportedLinks;
 }
 
 /** Carries out the steps of one sync, or predicts them. Each file is counted once, by its outcome: no count is derived from others. */
@@ -14,7 +16,7 @@ export class SyncRun {
   readonly #session: Session;
   readonly #way: Direction;
   readonly #options: RunOptions;
-  readonly #counts = { copied: 0, recounted: 0, same: 0, removed: 0, failed: 0 };
+  readonly #counts = { copied: 0, recounted: 0, same: 0, removed: 0, kept: 0, failed: 0 };
 
   constructor(session: Session, way: Direction, options: RunOptions) {
     this.#session = session;
@@ -53,27 +55,31 @@ export class SyncRun {
     if (exitCode !== 0 && !dryRun) return output.note(output.texts.nothingDeleted);
     await inParallel(pairs, new Pace(), (pair) =>
       this.#count(pair, async () => {
-        if (dryRun) this.#announce(pair, "remove");
-        else await this.#way.remove(pair);
+        if (!dryRun) return await this.#way.remove(pair);
+        this.#announce(pair, "remove");
         return "removed";
       }),
     );
   }
 
   get summary(): string {
-    const { synced, wouldSync, syncCounts } = this.#session.output.texts;
+    const { synced, wouldSync, syncCounts, outcomes } = this.#session.output.texts;
     const { copied, same, removed } = this.#counts;
     const others = (["recounted", "failed"] as const)
       .filter((kind) => this.#counts[kind] > 0)
       .map((kind) => syncCounts[kind](this.#counts[kind]));
-    return [this.#options.dryRun ? wouldSync(copied, removed, same) : synced(copied, same), ...others].join(", ");
+    if (this.#options.dryRun) return [wouldSync(copied, removed, same), ...others].join(", ");
+    const removals = removed > 0 ? [`${removed} ${outcomes.removed}`] : [];
+    return [synced(copied, same), ...removals, ...others].join(", ");
   }
 
-  async #count(pair: SyncPair, act: () => Promise<SyncOutcome | "removed">): Promise<void> {
-    let outcome: SyncOutcome | "removed" | "failed" = "failed";
-    await this.#session.attempt(this.#way.nameOf(pair), async () => {
-      outcome = await act();
-    });
+  async #count(pair: SyncPair, act: () => Promise<SyncOutcome | Removal>): Promise<void> {
+    let outcome: SyncOutcome | Removal | "failed" = "failed";
+    await this.#session.attempt(this.#way.nameOf(pair), () =>
+      this.#options.links.once(async () => {
+        outcome = await act();
+      }),
+    );
     this.#counts[outcome] += 1;
   }
 

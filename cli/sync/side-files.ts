@@ -1,6 +1,7 @@
 import { stat } from "node:fs/promises";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
+import type { ReportedLinks } from "../download-target.ts";
 import { listUnder } from "../list-under.ts";
 import { searchOf } from "../local-files.ts";
 import { factsOf, filesBelow, type IsExcluded, type TreeFile } from "../local-tree.ts";
@@ -27,13 +28,24 @@ export interface Choice {
  * What lies in the folder here; what cannot be read is reported. A folder that is written to need not be there yet.
  * @throws {CommandError} `usage`: it is a file
  */
-export async function localFiles(session: Session, { folder, isUp }: Sides, choice: Choice): Promise<TreeFile[]> {
+export async function localFiles(
+  session: Session,
+  { folder, isUp }: Sides,
+  choice: Choice,
+  links: ReportedLinks,
+): Promise<TreeFile[]> {
   const isThere = isUp || (await stat(folder).catch(() => undefined)) !== undefined;
   if (!isThere) return [];
   if (!(await factsOf(folder)).isDirectory())
     throw new CommandError("usage", `${folder} is a file`, "deposito put and deposito get are for single files");
   const search = { ...searchOf(session, choice), ...choice, signal: session.signal };
-  return await Array.fromAsync(filesBelow(folder, { ...search, onLeftOut: (error) => session.fail(error) }));
+  return await Array.fromAsync(
+    filesBelow(folder, {
+      ...search,
+      onLeftOut: (error) => session.fail(error),
+      onLinkLeftOut: (path) => links.add(path),
+    }),
+  );
 }
 
 /** What begins with the prefix in the cluster, but for the empty files with which S3 programs mark folders. */

@@ -6,7 +6,7 @@ import { replicasText } from "../replicas.ts";
 import type { Session } from "../session.ts";
 import { depositAgain, isGone } from "../standing-file.ts";
 import type { Direction, SyncOutcome } from "./direction.ts";
-import { linkOnTheWay } from "./links.ts";
+import { hasLinkOnTheWay } from "./links.ts";
 import { hasSameBytes, isSourceOf } from "./same-file.ts";
 import type { Choice, RemoteFile } from "./side-files.ts";
 import type { Sides } from "./sides.ts";
@@ -53,9 +53,9 @@ export function upward(
     predict: async (pair, need) =>
       outcomeOf(pair.remote, need === "update" || (await hasSameBytes(pair, session.signal)), replicas),
     // What a link stands for here is left out, and not missing.
-    isRemovable: ({ place }) => !skipLinks || linkOnTheWay(folder, place) === undefined,
+    isRemovable: ({ place }) => !skipLinks || !hasLinkOnTheWay(folder, place),
     remove: async ({ remote }) => {
-      if (remote === undefined) return;
+      if (remote === undefined) return "kept";
       const { name, etag } = remote;
       // What another program has deposited since stays.
       await session
@@ -65,6 +65,7 @@ export function upward(
           if (!isMissing(error)) throw error;
         });
       output.result({ name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);
+      return "removed";
     },
   };
 }

@@ -41,12 +41,25 @@ test("Sync: what is excluded is not entered or inspected, in either direction", 
   assert.match((await sync("x/", "./here", ...options)).stderr, /here\/cache is excluded/);
 });
 
-test("Sync: a pattern that begins with the folder's own name means an inner folder of that name, if there is one", async (t) => {
-  const { folder, sync, names } = await startInFolder(t);
-  write(folder, { "app/app/config": "", "app/config": "" });
-  await sync("./app", "inner/", "--exclude", "app/config");
-  assert.deepEqual(await names(), ["inner/config"]);
-  await sync("./app", "app/");
-  await sync("app/", "./back", "--exclude", "app/config");
-  assert.deepEqual(contentOf(join(folder, "back")), { config: "" });
+test("Sync: a pattern that begins with the folder's own name excludes both readings, whatever either side holds", async (t) => {
+  const { folder, sync, names, client } = await startInFolder(t);
+  const files = { ".env": "", "app/.env": "", "app/db/inner": "", "db/outer": "", kept: "" };
+  write(join(folder, "app"), files);
+  const exclude = ["--exclude", "app/.env", "--exclude", "app/db"];
+  await sync("./app", "app/", ...exclude);
+  assert.deepEqual(await names(), ["app/kept"]);
+  const down = await sync("app/", "./app", "--delete", ...exclude);
+  assert.deepEqual([down.code, contentOf(join(folder, "app"))], [0, files], down.stderr);
+  for (const name of ["app/.env", "app/app/.env"]) await client.put(name, "");
+  await sync("app/", "./back", ...exclude);
+  assert.deepEqual(contentOf(join(folder, "back")), { kept: "" });
+});
+
+test("Sync: a pattern that reaches the target through a link holds before the target exists", async (t) => {
+  const { folder, sync, client } = await startInFolder(t);
+  for (const name of ["x/kept", "x/secret"]) await client.put(name, "");
+  mkdirSync(join(folder, "real"));
+  symlinkSync("real", join(folder, "link"));
+  await sync("x/", "./real/new", "--exclude", "./link/new/secret");
+  assert.deepEqual(contentOf(join(folder, "real/new")), { kept: "" });
 });

@@ -6,7 +6,7 @@ import { excluding, type PatternRoot } from "../../cli/sync/excluding.ts";
 import { paired } from "../../cli/sync/pairs.ts";
 import { isCopyOf, isSourceOf, timeStepOf } from "../../cli/sync/same-file.ts";
 
-const root: PatternRoot = { name: "./here", isNamedBy: async (path) => path === "/home/[me]/here/" };
+const root: PatternRoot = { name: "./here", isNamedBy: (path) => path === "/home/[me]/here/" };
 
 test("Sync: patterns leave out names anywhere, paths from the top, and folders with what is in them", async () => {
   const places = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]", "x1", "a (1)", "!#"];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, existsSync, statSync, utimesSync } from "node:fs";
+import { chmodSync, existsSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { contentOf, startInFolder, write } from "./support/folders.ts";
@@ -60,4 +60,17 @@ test("Sync: files on a disk with coarse times and no permissions are not read ag
   write(stick, { a: "ONE" }, new Date("2020-01-01T10:00:00Z"));
   write(stick, { precise: "" });
   assert.deepEqual((await sync("x/", "./stick", "-n")).lines, ["would copy  stick/a"], "this disk keeps milliseconds");
+});
+
+test("Sync: the summary counts the files that were removed, in both directions", async (t) => {
+  const { folder, sync, client } = await startInFolder(t);
+  write(folder, { "here/a": "a" });
+  await client.put("x/stale", "");
+  assert.match((await sync("./here", "x/", "--delete")).stderr, /^1 file copied, 0 the same, 1 removed$/m);
+  write(folder, { "here/b": "", "here/c": "" });
+  assert.match((await sync("x/", "./here", "--delete")).stderr, /^0 files copied, 1 the same, 2 removed$/m);
+  // The bytes of `a` are then in `real`, which therefore stays.
+  write(folder, { "there/real": "old" });
+  symlinkSync("real", join(folder, "there/a"));
+  assert.match((await sync("x/", "./there", "--delete")).stderr, /^1 file copied, 0 the same$/m);
 });

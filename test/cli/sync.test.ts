@@ -119,7 +119,10 @@ test("Sync: nothing is written to what a link leads to that is not followed, and
   for (const name of ["x/file", "x/deep/f", "x/broken", "x/new"]) await client.put(name, "of the cluster");
   for (const how of [[], ["--skip-links"]]) {
     const { stderr } = await run("x/", "./here", "--delete", ...how);
-    assert.match(stderr, /here\/deep is a link here, and is not followed/);
+    assert.match(
+      stderr,
+      how.length === 0 ? /here\/deep leads out of/ : /here\/deep is a link here, and is not followed/,
+    );
     assert.deepEqual(contentOf(join(folder, "outside")), mine);
     assert.ok(lstatSync(join(folder, "here/broken")).isSymbolicLink());
   }
