@@ -55,6 +55,19 @@ describe("entity tags", () => {
       ",".repeat(million),
     ])
       assert.throws(() => parsePreconditions({ "if-match": value }), { code: "invalid-header" });
+    // As many as a request for many changes may bring, each below the limit of its length.
+    const spaces = `${" ".repeat(16_000)}x`;
+    for (let count = 0; count < 1000; count++)
+      assert.throws(() => parsePreconditions({ "if-match": spaces }), { code: "invalid-header" });
+  });
+
+  test("a condition has 16,384 characters at most, wherever it comes from", () => {
+    const tag = (length: number) => `"${"a".repeat(length - 2)}"`;
+    for (const field of ["if-match", "if-none-match"]) {
+      assert.doesNotThrow(() => parsePreconditions({ [field]: tag(16_384) }));
+      for (const value of [tag(16_385), '"a",'.repeat(5000)])
+        assert.throws(() => parsePreconditions({ [field]: value }), { code: "invalid-header", message: /16384/ });
+    }
   });
 });
 

@@ -1,10 +1,14 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
+import { maxTagLength } from "../../catalog/limits.ts";
 import type { Match, Preconditions } from "../../catalog/types.ts";
 import { withoutType } from "../shown-file.ts";
 
-// Sticky and without nested repetition, so that thousands of tags cost one pass.
-const listItem = /[ \t]*(?:(?:W\/)?("[\x21\x23-\x7e\x80-\xff]*"))?[ \t]*(?:,|$)/y;
+/** Of a whole condition. A header field cannot be longer, but JSON, XML and archives bring conditions too. */
+export const maxConditionLength = maxTagLength;
+
+// Sticky, and no two runs of spaces are adjacent, so that any text costs one pass.
+const listItem = /[ \t]*(?:(?:W\/)?("[\x21\x23-\x7e\x80-\xff]*")[ \t]*)?(?:,|$)/y;
 
 /**
  * What Apache's modules put behind a tag when they compress. nginx makes the tag weak instead. No tag that is made here is weak, and each names
@@ -43,6 +47,8 @@ export function matchesTag(match: Match, quoted: string): boolean {
 
 function parseMatch(field: string, value: string | undefined): Match | undefined {
   if (value === undefined) return undefined;
+  if (value.length > maxConditionLength)
+    throw new DepositoError("invalid-header", `${field} may have ${maxConditionLength} characters at most`);
   if (value.trim() === "*") return { type: "any" };
   const tags = parseEntityTags(value);
   if (tags === undefined || tags.length === 0) {

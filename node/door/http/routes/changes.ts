@@ -7,7 +7,7 @@ import type { ChangeAnswer, FileChange } from "../../../depot/many/types.ts";
 import type { Depot } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import { termsIn } from "../../file-terms.ts";
-import { parsePreconditions } from "../../headers/entity-tags.ts";
+import { maxConditionLength, parsePreconditions } from "../../headers/entity-tags.ts";
 import { sendLongJson } from "../../reply.ts";
 import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
 import { documents, repeatable } from "../descriptions.ts";
@@ -34,7 +34,10 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
         "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
       request: {
         headers: repeatable,
-        body: jsonBody(changesRequest),
+        body: {
+          ...jsonBody(changesRequest),
+          description: `2 MiB at most. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
+        },
       },
       responses: { 200: documents("What came of each", changesAnswer) },
       problems: ["invalid-header"],
