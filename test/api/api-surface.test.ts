@@ -144,6 +144,22 @@ describe("/openapi.json", async () => {
     assert.deepEqual(documented.sort(), contract.map(([method, path]) => `${method} ${path}`).sort());
   });
 
+  test("has patterns that their own examples match", () => {
+    const pairs: (readonly [pattern: string, example: string])[] = [];
+    JSON.stringify(document, (_, value) => {
+      if (typeof value?.pattern === "string" && "example" in value) pairs.push([value.pattern, value.example]);
+      return value;
+    });
+    assert.ok(pairs.length > 0);
+    for (const [pattern, example] of pairs) assert.match(example, new RegExp(pattern));
+  });
+
+  test("requires Retry-After only where every problem of a status has it", () => {
+    const { responses } = document.paths["/v1/cluster/nodes/{id}"].delete;
+    assert.equal(responses[409].headers["Retry-After"].required, false, "last-voter has none");
+    assert.equal(responses[503].headers["Retry-After"].required, true);
+  });
+
   test("documents every problem code", () => {
     const text = JSON.stringify(document.paths);
     const missing = problemCodes.filter((code) => !text.includes(`\`${code}\``));

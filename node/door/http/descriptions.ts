@@ -13,9 +13,13 @@ export const fileNameParameter = z.object({
 });
 
 /** The header field of changes that count once. */
-export const repeatable = z.object({ "Idempotency-Key": z.string().optional().meta({ description: keyDescription }) });
+export const repeatable = z.object({
+  "Idempotency-Key": z.string().min(1).optional().meta({ description: keyDescription }),
+});
 /** The same where the answer has a secret. */
-export const repeatableSecret = z.object({ "Idempotency-Key": z.string().optional().meta({ description: randomKey }) });
+export const repeatableSecret = z.object({
+  "Idempotency-Key": z.string().min(1).optional().meta({ description: randomKey }),
+});
 
 /** A version in a query. */
 export const versionNumber = z

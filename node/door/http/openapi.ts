@@ -76,7 +76,7 @@ export function openApiDocument(routes: readonly Route[]): Document {
       },
     });
   }
-  return new OpenApiGeneratorV31(registry.definitions).generateDocument({
+  const document = new OpenApiGeneratorV31(registry.definitions).generateDocument({
     openapi: "3.1.0",
     info: {
       title: "deposito",
@@ -85,6 +85,15 @@ export function openApiDocument(routes: readonly Route[]): Document {
     },
     tags: parts.map(({ name, description }) => ({ name, description })),
   });
+  return JSON.parse(JSON.stringify(document, portable)) as Document;
+}
+
+/**
+ * Leaves out the patterns that need the flag `u`. The generator writes `/…$/u` as `…$/u`, which nothing matches, and
+ * the regular expressions of Python and others do not know `\p{…}`.
+ */
+function portable(key: string, value: unknown): unknown {
+  return key === "pattern" && typeof value === "string" && value.endsWith("$/u") ? undefined : value;
 }
 
 function impliedBy(route: Route): readonly ProblemCode[] {
@@ -117,10 +126,11 @@ function problemResponses(
 
 function responseHeaders(codes: readonly ProblemCode[]): z.ZodObject {
   const header = (description: string): z.ZodType => z.string().meta({ description });
-  const retried = codes.some((code) => code === "too-many-requests" || problems[code].retryAfterSeconds !== undefined);
+  const isRetried = (code: ProblemCode) => problems[code].retryAfterSeconds !== undefined;
+  const retryAfter = codes.every(isRetried) ? header("Seconds") : header("Seconds").optional();
   return z.object({
     "X-Request-Id": header("The client's own, if it sent one, else a new one"),
-    ...(retried ? { "Retry-After": header("Seconds") } : {}),
+    ...(codes.some(isRetried) ? { "Retry-After": retryAfter } : {}),
   });
 }
 

@@ -118,7 +118,11 @@ const describe: Description = {
       "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
       ...repeatable.shape,
       Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
-      Expect: z.string().optional().meta({ description: "100-continue: wait with the body until it is wanted" }),
+      Expect: z
+        .string()
+        .regex(/^100-continue$/)
+        .optional()
+        .meta({ description: "100-continue: wait with the body until it is wanted" }),
     }),
     body: {
       required: true,

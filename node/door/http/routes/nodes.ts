@@ -24,7 +24,7 @@ import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
 
 const repeatable = z.object({
-  "Idempotency-Key": z.string().optional().meta({
+  "Idempotency-Key": z.string().min(1).optional().meta({
     description:
       "A random UUID (version 4), the same when the request is sent again, to any node: then it counts once. Other keys have no effect here",
   }),

@@ -62,7 +62,7 @@ function overriddenMethod({ request }: Exchange): TusRequest["method"] {
 }
 
 const field = (description: string, example?: string) => z.string().meta({ description, ...(example && { example }) });
-const version = field("The version of the tus protocol", "1.0.0");
+const version = field("The version of the tus protocol", "1.0.0").regex(/^1\.0\.0$/);
 const id = z.object({ id: field("As `Location` told it", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a") });
 const checksum = field("The part's digest: sha1, sha256, sha512 or md5, a space, Base64").optional();
 const offset = field("How many bytes need not be sent again");
