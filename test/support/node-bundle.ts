@@ -19,6 +19,7 @@ const entries = {
   "moved-clock": "test/support/moved-clock.ts",
   "small-capacity": "test/support/small-capacity.ts",
   "older-release": "test/support/older-release.ts",
+  "inputs-probe": "test/inputs/support/probe.ts",
 } as const;
 const unusedMs = 86_400_000;
 

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { examples } from "../support/long-form.ts";
+import { seededRandom } from "../support/seeded-random.ts";
+import { httpScenarios } from "./requests/http.ts";
+import { bucketScenarios } from "./requests/s3-buckets.ts";
+import { objectScenarios } from "./requests/s3-objects.ts";
+import { Account } from "./support/account.ts";
+import { documentedRoutes } from "./support/api-document.ts";
+import { chooseCases } from "./support/cases.ts";
+import { elementsInSource, fieldsInSource, s3Operations } from "./support/source-names.ts";
+import { type Case, Subject } from "./support/subject.ts";
+import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
+
+const { DEPOSITO_TEST_SEED: seed = "1", DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;
+const counts =
+  pattern === undefined
+    ? { perField: examples(0, 4), pattern: /./, perKey: examples(1, 3) }
+    : { perField: Number.POSITIVE_INFINITY, pattern: new RegExp(pattern), perKey: 0 };
+
+function casesOf(subjects: readonly Subject[]): ReadonlyMap<Subject, readonly Case[]> {
+  if (oneCase === undefined) return chooseCases(subjects, counts, seededRandom(Number(seed)));
+  const one = JSON.parse(oneCase) as Case;
+  return new Map(subjects.filter(({ name }) => name === one.request).map((each) => [each, [one]]));
+}
+
+test("Inputs: no bad value in any field, with any key, makes a node exit, fail or stall", async (t) => {
+  const node = await WatchedNode.start(t);
+
+  await t.test("a stall is measured in processor time", async () => {
+    const ms = maxStallMs + 100;
+    assert.match((await node.check({ type: "compute", ms })).faults.join(), /^stalled for \d+ ms$/);
+    assert.deepEqual((await node.check({ type: "sleep", ms })).faults, []);
+  });
+
+  const documented = await documentedRoutes(await Account.create(node));
+  const subjects: Subject[] = [];
+  await t.test("each valid request succeeds, and has a value for each header field that the node reads", async () => {
+    const failures: string[] = [];
+    for (const scenario of [...httpScenarios, ...bucketScenarios, ...objectScenarios])
+      await Subject.learn(node, scenario, documented).then(
+        (subject) => subjects.push(subject),
+        (error: Error) => failures.push(error.message),
+      );
+    assert.deepEqual(failures, []);
+  });
+
+  const fieldsOf = (some: readonly Subject[]) => new Set(some.flatMap(({ fields }) => [...fields.keys()]));
+  const ofRoute = (route: string) => subjects.filter((subject) => subject.route === route);
+
+  await t.test("each route and each S3 operation has a valid request", () => {
+    const missing = [...documented.keys(), ...s3Operations()].filter((route) => ofRoute(route).length === 0);
+    assert.deepEqual(missing, []);
+  });
+
+  await t.test("each field of the OpenAPI document, and each that the source reads by name, is in a request", () => {
+    const ofBodies = [...documented].flatMap(([route, { bodyFields }]) => {
+      const sent = fieldsOf(ofRoute(route));
+      return bodyFields.filter((field) => !sent.has(field)).map((field) => `${route}: ${field}`);
+    });
+    const sent = new Set(Array.from(fieldsOf(subjects), (field) => field.toLowerCase()));
+    assert.deepEqual([...ofBodies, ...fieldsInSource().filter((field) => !sent.has(field.toLowerCase()))], []);
+  });
+
+  await t.test("each element that an XML document may have is in a request", () => {
+    const sent = new Set(Array.from(fieldsOf(subjects), (field) => field.split(".").at(-1)));
+    assert.ok(elementsInSource().includes("CORSRule"));
+    assert.deepEqual(
+      elementsInSource().filter((element) => !sent.has(element)),
+      [],
+    );
+  });
+
+  for (const [subject, cases] of casesOf(subjects)) {
+    if (cases.length === 0) continue;
+    await t.test(`${subject.name}: ${cases.length} cases`, async () => {
+      const failures: string[] = [];
+      for (const one of cases) {
+        const failure = await subject.failureOf(one);
+        if (failure !== undefined) failures.push(failure);
+      }
+      if (failures.length > 0) assert.fail([`${failures.length} failed:`, ...failures].join("\n"));
+    });
+  }
+});

@@ -1,0 +1,298 @@
+// A valid request for each operation of the OpenAPI document. Its query parameters and header fields are added from there.
+import { gzipSync, zstdCompressSync } from "node:zlib";
+import { type Account, content, digestOfContent } from "../support/account.ts";
+import { type Json, json, maxBytes, tar } from "../support/bodies.ts";
+import { allOptional, base64Of, bytesOf, Fields, optional } from "../support/fields.ts";
+import type { Describe, Scenario } from "../support/scenario.ts";
+import type { RequestSpec } from "../support/write-request.ts";
+import { fileTag, future, headerSamples, headersLike, past } from "./headers.ts";
+
+type Rest = Omit<RequestSpec, "route">;
+type Prepare = (account: Account) => Rest | ((fields: Fields) => Rest) | Promise<Rest | ((fields: Fields) => Rest)>;
+
+function route(route: string, prepare: Prepare = () => ({}), more: Partial<Scenario> = {}): Scenario {
+  return {
+    ...more,
+    name: more.name === undefined ? route : `${route} (${more.name})`,
+    async prepare(account): Promise<Describe> {
+      const rest = await prepare(account);
+      return (fields) => ({ route, ...(typeof rest === "function" ? rest(fields) : rest) });
+    },
+  };
+}
+
+function withJson(body: Json, rest: Rest = {}, size?: number): (fields: Fields) => Rest {
+  return (fields) => ({ ...rest, headers: { "content-type": "application/json" }, body: json(fields, body, size) });
+}
+
+const operator = { key: "operator" } as const;
+const ofFile = ({ fileName }: Account) => ({ params: { name: fileName } });
+const ofClient = ({ clientId }: Account) => ({ params: { id: clientId } });
+const ofNode = () => ({ params: { id: "n1" } });
+const ofFolder = ({ bucket }: Account) => ({ params: { name: `${bucket}/` } });
+const page = ({ bucket }: Account) => ({ query: allOptional({ prefix: `${bucket}/`, after: `${bucket}/a` }) });
+const newName = ({ bucket }: Account) => `${bucket}/folder/uniq.txt`;
+const sha256 = digestOfContent("sha256", "hex");
+
+const metadata = {
+  replicas: optional(1),
+  contentType: optional("text/plain; charset=utf-8"),
+  description: optional("a description"),
+  sourceModifiedAt: optional(past),
+  sourceMode: optional("0644"),
+};
+const edit = (account: Account) => ({ ...metadata, name: optional(newName(account)), overwrite: optional(true) });
+
+/** The account's first version becomes a noncurrent one. */
+async function replaceFile(account: Account): Promise<void> {
+  await account.setUp({ route: "PUT /v1/files/{name}", ...ofFile(account), body: "other content" });
+}
+
+const inHttpChunks = { headers: { "transfer-encoding": "chunked" }, body: "2\r\nab\r\n0\r\n\r\n" };
+
+const files = [
+  route("GET /v1/files/{name}", (account) => ({ ...ofFile(account), query: { version: optional(account.version) } })),
+  route("HEAD /v1/files/{name}", ofFile),
+  route("PUT /v1/files/{name}", (account) => ({ params: { name: newName(account) }, body: content }), { name: "new" }),
+  route("PUT /v1/files/{name}", (account) => ({ ...ofFile(account), body: content }), { name: "existing" }),
+  route("PUT /v1/files/{name}", (account) => ({ ...ofFile(account), ...inHttpChunks }), { name: "unknown length" }),
+  route("DELETE /v1/files/{name}", ofFile),
+  route("GET /v1/records/{name}", ofFile),
+  route("PATCH /v1/records/{name}", (account) => withJson({ ...edit(account), description: "new" }, ofFile(account))),
+  route("POST /v1/copies/{name}", (account) =>
+    withJson(
+      { ...metadata, from: account.fileName, fromIfMatch: optional(fileTag) },
+      { params: { name: newName(account) } },
+    ),
+  ),
+  route("GET /v1/records", page),
+  route("GET /v1/usage", page),
+];
+
+function change(name: string, action: (account: Account) => Readonly<Record<string, Json>>): Scenario {
+  const conditions = { ifMatch: optional(`${fileTag}, "uniq"`), ifNoneMatch: optional("*") };
+  const body = (account: Account) => ({ changes: [{ name: account.fileName, ...conditions, ...action(account) }] });
+  return route("POST /v1/changes", (account) => withJson(body(account), {}, maxBytes.longJson), { name });
+}
+
+const records = {
+  mtime: "1700000000.5",
+  ...allOptional({
+    path: "uniq.txt",
+    size: String(content.length),
+    uniq: "an unknown record",
+    "GNU.sparse.major": "1",
+    "DEPOSITO.sha256": sha256,
+    "DEPOSITO.Content-Type": "text/plain",
+    "DEPOSITO.Deposito-Replicas": "1",
+    "DEPOSITO.Deposito-Description": "a description",
+    "DEPOSITO.Deposito-Source-Modified-At": past,
+    "DEPOSITO.Deposito-Source-Mode": "0644",
+    "DEPOSITO.If-Match": fileTag,
+    "DEPOSITO.If-None-Match": '"uniq"',
+    "DEPOSITO.If-Unmodified-Since": headerSamples["if-unmodified-since"] ?? "",
+  }),
+};
+
+function archive(name: string, type: "x" | "g"): Scenario {
+  const prepare: Prepare = (account) => (fields) => ({
+    query: { prefix: `${account.bucket}/folder/` },
+    headers: { "content-type": "application/x-tar" },
+    body: tar(fields, content, records, type),
+  });
+  return route("POST /v1/archive", prepare, { name });
+}
+
+function compressedArchive(name: string, compress: (bytes: Buffer) => Buffer): Scenario {
+  const compressed = (bytes: string) => compress(Buffer.from(bytes, "latin1")).toString("latin1");
+  const prepare: Prepare = (account) => (fields) => {
+    const plain = tar(new Fields(), content, {}, "x");
+    const valid = compressed(plain);
+    const body = fields.choose("compressed archive", valid, () => ({
+      "its first half": () => valid.slice(0, valid.length / 2),
+      "with a wrong byte": () => `${valid.slice(0, 20)}\xff${valid.slice(21)}`,
+      "with bytes after it": () => `${valid}more`,
+      "compressed twice": () => compressed(valid),
+      "64 MiB of zeros after its end": () => valid + compressed("\0".repeat(2 ** 20)).repeat(64),
+      "many empty parts before it": () => compressed("").repeat(20_000) + valid,
+    }));
+    const headers = { "content-type": "application/x-tar", "content-encoding": optional(name) };
+    return { query: { prefix: `${account.bucket}/folder/` }, headers, body };
+  };
+  return route("POST /v1/archive", prepare, { name });
+}
+
+const batches = [
+  change("remove", () => ({ remove: true })),
+  change("edit", (account) => ({ edit: { ...edit(account), description: "new" } })),
+  change("deposit", () => ({ deposit: { ...metadata, description: "new", sha256, size: content.length } })),
+  archive("records of a file", "x"),
+  archive("global records", "g"),
+  compressedArchive("gzip", gzipSync),
+  compressedArchive("zstd", zstdCompressSync),
+  route("GET /v1/archive", ({ bucket }) => ({ query: { prefix: `${bucket}/` } }), { name: "tar" }),
+  route("GET /v1/archive", ({ bucket }) => ({ query: { prefix: `${bucket}/`, format: "zip" } }), { name: "zip" }),
+  route("POST /v1/archive/selection", ({ fileName, bucket }) =>
+    withJson({ names: [fileName], folder: optional(`${bucket}/`) }, {}, maxBytes.longJson),
+  ),
+];
+
+const tus = { ...headersLike(/^upload-/), "tus-resumable": "1.0.0" };
+const part = { ...tus, "content-type": "application/offset+octet-stream" };
+
+function uploadMetadata(fields: Fields, name: string): string {
+  const others = allOptional({
+    filename: "file.txt",
+    relativePath: "/folder/file.txt",
+    filetype: "text/plain",
+    type: "text/plain",
+    contentType: "text/plain",
+    replicas: "1",
+    sha256,
+    ifMatch: fileTag,
+    ifNoneMatch: '"uniq"',
+    idempotencyKey: "a key",
+    "Deposito-Description": "a description",
+    "Deposito-Source-Modified-At": past,
+    "Deposito-Source-Mode": "0644",
+    uniq: "an unknown key",
+  });
+  const write = (key: string, text: string) => `${key} ${base64Of(bytesOf(text))}`;
+  return fields.pairs("Upload-Metadata ", { name, ...others }, 10_000, write).join(",");
+}
+
+const length = { "upload-length": String(content.length) };
+
+function ofUpload(rest: Rest): Prepare {
+  return async (account) => {
+    const headers = { ...tus, ...length, "upload-metadata": `name ${base64Of(newName(account))}` };
+    const location = await account.setUpFor("location", { route: "POST /v1/uploads", headers });
+    return { ...rest, params: { id: location.slice("/v1/uploads/".length) } };
+  };
+}
+
+const uploads = [
+  route("OPTIONS /v1/uploads"),
+  route("POST /v1/uploads", (account) => (fields) => ({
+    headers: { ...part, ...length, "upload-metadata": uploadMetadata(fields, newName(account)) },
+    body: content,
+  })),
+  route("PATCH /v1/uploads/{id}", ofUpload({ headers: { ...part, "upload-offset": "0" }, body: content })),
+  route("HEAD /v1/uploads/{id}", ofUpload({ headers: tus })),
+  route("DELETE /v1/uploads/{id}", ofUpload({ headers: tus })),
+  route(
+    "POST /v1/uploads/{id}",
+    ofUpload({ headers: { ...part, "upload-offset": "0", "x-http-method-override": "PATCH" }, body: content }),
+  ),
+];
+
+const versionPage = ({ version, fileName }: Account) => ({ after: optional(`${version}/${fileName}`) });
+
+const settings = [
+  route("GET /v1/rules"),
+  ...["false", "true"].map((dryRun) =>
+    route(
+      "PATCH /v1/rules",
+      ({ bucket }) =>
+        withJson(
+          {
+            folder: `${bucket}/`,
+            replicas: optional(1),
+            later: optional({ afterDays: 30, replicas: 1 }),
+            deleteAfterDays: 90,
+            keepVersionsDays: optional(7),
+            endUploadsAfterDays: optional(7),
+          },
+          { query: { dryRun } },
+        ),
+      { name: `dryRun=${dryRun}` },
+    ),
+  ),
+  route("GET /v1/versions", async (account) => {
+    await replaceFile(account);
+    return { query: { ...page(account).query, ...versionPage(account) } };
+  }),
+  route("GET /v1/versions/{name}", async (account) => {
+    await replaceFile(account);
+    return { ...ofFile(account), query: versionPage(account) };
+  }),
+  route("POST /v1/versions/{name}", async (account) => {
+    await replaceFile(account);
+    return withJson({ version: Number(account.version) }, ofFile(account));
+  }),
+  route("DELETE /v1/versions/{name}", async (account) => {
+    await replaceFile(account);
+    return { ...ofFile(account), query: { version: optional(account.version) } };
+  }),
+  route("POST /v1/reverts", async (account) => {
+    const to = new Date().toISOString();
+    await replaceFile(account);
+    return withJson({
+      prefix: `${account.bucket}/`,
+      exact: optional(false),
+      to,
+      after: optional(`${account.bucket}/a`),
+    });
+  }),
+  route("GET /v1/public-folders"),
+  route("PUT /v1/public-folders/{name}", (account) =>
+    withJson(
+      { name: optional(`${account.bucket}-b`), list: true, indexPage: "index.html", errorPage: "missing.html" },
+      ofFolder(account),
+    ),
+  ),
+  route("DELETE /v1/public-folders/{name}", ofFolder),
+];
+
+const clients = [
+  route("POST /v1/clients", () => withJson({ label: "a label" }), operator),
+  route("GET /v1/clients", ({ clientId }) => ({ query: { after: optional(clientId) } }), operator),
+  route("GET /v1/clients/{id}", ofClient, operator),
+  route(
+    "PATCH /v1/clients/{id}",
+    (account) => withJson({ label: "a label", quotaBytes: 1_000_000, disabled: false }, ofClient(account)),
+    operator,
+  ),
+  route("DELETE /v1/clients/{id}", ofClient, operator),
+  route("POST /v1/clients/{id}/secret", ofClient, operator),
+  route("GET /v1/clients/me"),
+  route("POST /v1/clients/me/secret"),
+  route("GET /v1/keys"),
+  route("POST /v1/keys", ({ bucket }) =>
+    withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future }),
+  ),
+  route("DELETE /v1/keys/{id}", async (account) => {
+    const { keyId = "" } = await account.setUpJson("POST /v1/keys", { can: "read" });
+    return { params: { id: keyId } };
+  }),
+];
+
+// With one node, the changes of membership are refused by the last of their checks.
+const cluster = [
+  route("GET /v1/cluster"),
+  route("GET /v1/cluster/events"),
+  route("GET /v1/cluster/traffic", () => ({ query: { after: optional(past) } })),
+  route("GET /v1/cluster/unsafe-files"),
+  route("GET /v1/cluster/what-if", () => ({ query: { nodes: "n1" } })),
+  route("POST /v1/cluster/nodes", () => withJson({ id: "n2", peer: { host: "127.0.0.1", port: 4102 } }), {
+    ...operator,
+    refusal: "node-unreachable",
+  }),
+  route("DELETE /v1/cluster/nodes/{id}", ofNode, { ...operator, refusal: "last-voter" }),
+  route("POST /v1/cluster/nodes/{id}/drain", ofNode, { ...operator, refusal: "node-busy" }),
+  route("DELETE /v1/cluster/nodes/{id}/drain", ofNode, operator),
+  route("GET /v1/cluster/nodes/{id}/drain", ofNode, operator),
+  route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
+  route("POST /v1/cluster/level", undefined, operator),
+  route("GET /v1/cluster/backup", undefined, operator),
+];
+
+const pages = [
+  ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/"].map((path) => route(`GET ${path}`)),
+  route("GET /problems/{code}", () => ({ params: { code: "file-not-found" } })),
+  // Whether the console is built or not, it is a page, and has no such file.
+  route("GET /console", undefined, { refusal: "" }),
+  route("GET /console/{file}", () => ({ params: { file: "main.js" } }), { refusal: "no such part" }),
+];
+
+export const httpScenarios: readonly Scenario[] = [files, batches, uploads, settings, clients, cluster, pages].flat();

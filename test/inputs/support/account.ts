@@ -1,0 +1,88 @@
+import { createHash } from "node:crypto";
+import { Fields } from "./fields.ts";
+import { headerIn, headOf, type RawResponse } from "./raw-exchange.ts";
+import type { Observation, WatchedNode } from "./watched-node.ts";
+import { type Credentials, protocolOf, type RequestSpec, writeRequest } from "./write-request.ts";
+
+export const keyKinds = ["owner", "read", "add", "write", "folder", "operator", "anonymous"] as const;
+export type KeyKind = (typeof keyKinds)[number];
+
+export const content = "the content of a file";
+/** In the account's bucket. The key for a folder reaches it. */
+export const objectKey = "folder/file.txt";
+
+export function digestOfContent(algorithm: string, encoding: "hex" | "base64"): string {
+  return createHash(algorithm).update(content).digest(encoding);
+}
+
+let accountCount = 0;
+
+/** A client with one file in a published bucket. A request that changes any of it gets a new account afterwards. */
+export class Account {
+  /** Public names are the same for all clients. */
+  readonly bucket = `bucket-${++accountCount}`;
+  readonly fileName = `${this.bucket}/${objectKey}`;
+  readonly node: WatchedNode;
+  readonly #credentials = new Map<KeyKind, Credentials>();
+  clientId = "";
+  /** Of the file. */
+  version = "";
+
+  private constructor(node: WatchedNode) {
+    this.node = node;
+    this.#credentials.set("operator", { type: "operator", token: node.adminToken });
+    this.#credentials.set("anonymous", { type: "anonymous" });
+  }
+
+  static async create(node: WatchedNode): Promise<Account> {
+    const account = new Account(node);
+    const { clientId = "", secret = "" } = jsonIn(await account.setUp({ route: "POST /v1/clients" }, "operator"));
+    account.clientId = clientId;
+    account.#credentials.set("owner", { type: "key", id: clientId, secret });
+    const file = { route: "PUT /v1/files/{name}", params: { name: account.fileName }, body: content };
+    account.version = String(jsonIn(await account.setUp(file))["version"]);
+    const publishing = { list: true, errorPage: "missing.html" };
+    await account.setUpJson("PUT /v1/public-folders/{name}", publishing, { name: `${account.bucket}/` });
+    return account;
+  }
+
+  async credentials(kind: KeyKind): Promise<Credentials> {
+    const known = this.#credentials.get(kind);
+    if (known !== undefined) return known;
+    const rights = kind === "folder" ? { can: "write", folder: `${this.bucket}/folder/` } : { can: kind };
+    const { keyId = "", secret = "" } = await this.setUpJson("POST /v1/keys", rights);
+    const key = { type: "key", id: keyId, secret } as const;
+    this.#credentials.set(kind, key);
+    return key;
+  }
+
+  async send(
+    spec: RequestSpec,
+    kind: KeyKind,
+    fields = new Fields(),
+  ): Promise<Observation & { readonly sent: string }> {
+    const request = writeRequest(fields, spec, await this.credentials(kind), this.node.ports[protocolOf(spec)]);
+    return { ...(await this.node.send(request)), sent: headOf(request) + request.body };
+  }
+
+  /** Sends a request that must succeed. */
+  async setUp(spec: RequestSpec, kind: KeyKind = "owner"): Promise<RawResponse> {
+    const { response, faults } = await this.send(spec, kind);
+    if (response.status >= 200 && response.status < 300 && faults.length === 0) return response;
+    throw new Error(`${spec.route} answered ${response.status} ${response.body} ${faults.join("\n")}`);
+  }
+
+  async setUpJson(route: string, body: unknown, params = {}): Promise<Readonly<Record<string, string>>> {
+    const headers = { "content-type": "application/json" };
+    return jsonIn(await this.setUp({ route, params, headers, body: JSON.stringify(body) }));
+  }
+
+  /** The response header `name` of a request that must succeed. */
+  async setUpFor(name: string, spec: RequestSpec): Promise<string> {
+    return headerIn(await this.setUp(spec), name) ?? "";
+  }
+}
+
+function jsonIn({ body }: RawResponse): Readonly<Record<string, string>> {
+  return JSON.parse(body) as Readonly<Record<string, string>>;
+}

@@ -1,0 +1,67 @@
+import { pick, type Random, shuffled } from "../../support/seeded-random.ts";
+import { keyKinds } from "./account.ts";
+import type { Changes } from "./fields.ts";
+import type { Case, Subject } from "./subject.ts";
+
+export interface CaseCounts {
+  /** The most values for one field of one request; 0: only the fields that chance picks for `perKey`. */
+  readonly perField: number;
+  /** Only the fields for which `<request>: <field>` matches get `perField` values. */
+  readonly pattern: RegExp;
+  /** Cases for each request and kind of key; one in three has two bad values. */
+  readonly perKey: number;
+}
+
+/** A field of one request. */
+interface Field {
+  readonly name: string;
+  readonly labels: readonly string[];
+  /** The same for the fields that the same code reads. */
+  readonly group: string;
+}
+
+/** Fields that are read in one place for all routes. */
+const common = /^(?:header|signature|basic|path (?:bucket|key|name)$)/;
+
+/**
+ * Chooses the cases of each request. The fields of a group share their values: each takes the next ones of a shuffled
+ * list, and at least one.
+ */
+export function chooseCases(subjects: readonly Subject[], counts: CaseCounts, random: Random): Map<Subject, Case[]> {
+  const fieldsOf = ({ name: request, route, fields }: Subject): readonly Field[] =>
+    [...fields]
+      .filter(([name]) => counts.pattern.test(`${request}: ${name}`))
+      .map(([name, labels]) => ({ name, labels, group: common.test(name) ? name : `${route}: ${name}` }));
+  const groups = Map.groupBy(subjects.flatMap(fieldsOf), ({ group }) => group);
+  const shareOf = (count: number, { group }: Field) => Math.ceil(count / (groups.get(group)?.length ?? 1));
+  const unused = new Map<string, readonly string[]>();
+  const change = ({ name, labels, group }: Field): Changes => {
+    const left = unused.get(group)?.filter((label) => labels.includes(label)) ?? [];
+    const [label = "", ...rest] = left.length > 0 ? left : shuffled(labels, random);
+    unused.set(group, rest);
+    return { [name]: label };
+  };
+  const casesOf = (subject: Subject): Case[] => {
+    const { name: request, key } = subject;
+    const fields = fieldsOf(subject);
+    const ofFields = fields.flatMap((field) =>
+      times(Math.min(shareOf(field.labels.length, field), counts.perField), () => ({
+        request,
+        key,
+        changes: change(field),
+      })),
+    );
+    // Every request has `Host`, and one has a CORS rule: a request's own fields are picked more often.
+    const weighted = fields.flatMap((field) => times(shareOf(20, field), () => field));
+    const any = () => change(pick(weighted, random));
+    const ofKeys = keyKinds.flatMap((kind) =>
+      times(counts.perKey, () => ({ request, key: kind, changes: { ...any(), ...(random() < 1 / 3 && any()) } })),
+    );
+    return [...ofFields, ...ofKeys];
+  };
+  return new Map(subjects.map((subject) => [subject, casesOf(subject)]));
+}
+
+function times<T>(length: number, make: () => T): T[] {
+  return Array.from({ length }, make);
+}

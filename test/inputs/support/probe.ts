@@ -1,0 +1,84 @@
+// Loaded into the node under test before its own code. It measures the event loop, records which header fields the
+// node reads, and reports both to the test over a connection to DEPOSITO_TEST_PROBE_PORT: one line for each command.
+import { subscribe } from "node:diagnostics_channel";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { connect, Socket } from "node:net";
+import { createInterface } from "node:readline";
+import { defaultApiLimits } from "../../../node/door/context.ts";
+
+/** `compute` and `sleep` block the event loop for `ms` of processor time, or of time without any. */
+export type ProbeCommand = { readonly type: "report" } | { readonly type: "compute" | "sleep"; readonly ms: number };
+
+/** What happened since the report before. */
+export interface ProbeReport {
+  /** The most processor time that the main thread used between two timers of the event loop. */
+  readonly longestStallMs: number;
+  /** In lower case, whether they were sent or not. */
+  readonly headersRead: readonly string[];
+}
+
+const testAddress = { host: "127.0.0.1", port: Number(process.env["DEPOSITO_TEST_PROBE_PORT"]) };
+const control = connect({ ...testAddress, noDelay: true }).unref();
+
+// All requests come from one address, and a refusal for their rate would hide what becomes of their fields.
+Object.assign(defaultApiLimits, { failedAuthenticationsPerMinute: 1e9, publicReadsPerMinute: 1e9 });
+
+// A request to add a node names a host. Whatever it is, the node connects to the test and to nothing else.
+type Connect = (this: Socket, ...args: unknown[]) => Socket;
+const connectSocket = Object.getOwnPropertyDescriptor(Socket.prototype, "connect")?.value as Connect;
+Socket.prototype.connect = function (this: Socket): Socket {
+  return connectSocket.call(this, testAddress);
+};
+
+const headersRead = new Set<string>();
+const recording: ProxyHandler<IncomingHttpHeaders> = {
+  get(target, name) {
+    // `await` looks for `then`.
+    if (typeof name === "string" && name !== "then") headersRead.add(name);
+    return Reflect.get(target, name);
+  },
+  has(target, name) {
+    if (typeof name === "string") headersRead.add(name);
+    return Reflect.has(target, name);
+  },
+};
+subscribe("http.server.request.start", (message) => {
+  const { request } = message as { readonly request: IncomingMessage };
+  request.headers = new Proxy(request.headers, recording);
+});
+
+function processorMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
+}
+
+let lastTimerMs = processorMs();
+let longestStallMs = 0;
+
+function measure(): void {
+  const nowMs = processorMs();
+  longestStallMs = Math.max(longestStallMs, nowMs - lastTimerMs);
+  lastTimerMs = nowMs;
+}
+setInterval(measure, 5).unref();
+
+function run(command: ProbeCommand): void {
+  switch (command.type) {
+    case "report":
+      return;
+    case "compute":
+      for (const endMs = processorMs() + command.ms; processorMs() < endMs; );
+      return;
+    case "sleep":
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.ms);
+  }
+}
+
+createInterface({ input: control }).on("line", (line) => {
+  run(JSON.parse(line) as ProbeCommand);
+  measure();
+  const report: ProbeReport = { longestStallMs, headersRead: [...headersRead] };
+  control.write(`${JSON.stringify(report)}\n`);
+  longestStallMs = 0;
+  headersRead.clear();
+});
