@@ -15,7 +15,7 @@ import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
 const { DEPOSITO_TEST_SEED: seed = "1", DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;
 const counts =
   pattern === undefined
-    ? { perField: examples(0, 4), pattern: /./, perKey: examples(1, 3) }
+    ? { perField: examples(0, 3), pattern: /./, perKey: examples(1, 3) }
     : { perField: Number.POSITIVE_INFINITY, pattern: new RegExp(pattern), perKey: 0 };
 
 function casesOf(subjects: readonly Subject[]): ReadonlyMap<Subject, readonly Case[]> {

@@ -53,10 +53,19 @@ export function chooseCases(subjects: readonly Subject[], counts: CaseCounts, ra
     );
     // Every request has `Host`, and one has a CORS rule: a request's own fields are picked more often.
     const weighted = fields.flatMap((field) => times(shareOf(20, field), () => field));
-    const any = () => change(pick(weighted, random));
-    const ofKeys = keyKinds.flatMap((kind) =>
-      times(counts.perKey, () => ({ request, key: kind, changes: { ...any(), ...(random() < 1 / 3 && any()) } })),
-    );
+    const any = (): Changes => {
+      const field = pick(weighted, random);
+      if (random() > 1 / 3) return change(field);
+      // A value that costs little once may cost too much in each of many copies of the field around it.
+      const copies = fields
+        .filter(({ name }) => field.name.startsWith(`${name}.`))
+        .flatMap(({ name, labels }) =>
+          labels.filter((label) => label.endsWith("copies")).map((label) => ({ [name]: label })),
+        );
+      const second = copies.length > 0 ? pick(copies, random) : change(pick(weighted, random));
+      return { ...change(field), ...second };
+    };
+    const ofKeys = keyKinds.flatMap((kind) => times(counts.perKey, () => ({ request, key: kind, changes: any() })));
     return [...ofFields, ...ofKeys];
   };
   return new Map(subjects.map((subject) => [subject, casesOf(subject)]));
