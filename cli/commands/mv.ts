@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { Together } from "../../client/index.ts";
+import { refusedByNew } from "../existing-name.ts";
 import { failedCondition } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
 import { toOtherNames } from "../other-names.ts";
@@ -45,7 +46,8 @@ async function moveOne(
   let replaced = false;
   // The response does not say whether a file was replaced, so the first request forbids it.
   const { version } = await move(false).catch((error: unknown) => {
-    if (options.new === true || !failedCondition(error)) throw error;
+    if (options.new === true) throw refusedByNew(error, to);
+    if (!failedCondition(error)) throw error;
     replaced = true;
     return move(undefined);
   });

@@ -63,13 +63,13 @@ export class SyncRun {
   }
 
   get summary(): string {
-    const { synced, wouldSync, syncCounts, outcomes } = this.#session.output.texts;
+    const { synced, wouldSync, syncCounts } = this.#session.output.texts;
     const { copied, same, removed } = this.#counts;
     const others = (["recounted", "failed"] as const)
       .filter((kind) => this.#counts[kind] > 0)
       .map((kind) => syncCounts[kind](this.#counts[kind]));
     if (this.#options.dryRun) return [wouldSync(copied, removed, same), ...others].join(", ");
-    const removals = removed > 0 ? [`${removed} ${outcomes.removed}`] : [];
+    const removals = removed > 0 ? [syncCounts.removed(removed)] : [];
     return [synced(copied, same), ...removals, ...others].join(", ");
   }
 

@@ -37,6 +37,7 @@ export const english = {
   wouldSync: (copied: number, removed: number, same: number) =>
     `would copy ${copied} and remove ${removed} files; ${same} the same`,
   syncCounts: {
+    removed: (count: number) => `${count} removed`,
     recounted: (count: number) => `${count} with another replica count`,
     failed: (count: number) => `${count} failed`,
   },

@@ -37,6 +37,7 @@ export const portuguese: Texts = {
   synced: (copied, same) => `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} iguais`,
   wouldSync: (copied, removed, same) => `copiaria ${copied} e removeria ${removed} arquivos; ${same} iguais`,
   syncCounts: {
+    removed: (count) => `${count} ${count === 1 ? "removido" : "removidos"}`,
     recounted: (count) => `${count} com outro número de réplicas`,
     failed: (count) => `${count} com falha`,
   },

@@ -234,6 +234,10 @@ const settings = [
       after: optional(`${account.bucket}/a`),
     });
   }),
+  route("POST /v1/purges", async (account) => {
+    await replaceFile(account);
+    return withJson({ prefix: `${account.bucket}/`, after: optional(`${account.bucket}/a`) });
+  }),
   route("GET /v1/public-folders"),
   route("PUT /v1/public-folders/{name}", (account) =>
     withJson(
