@@ -1,0 +1,327 @@
+/** Reads everything that a server shows, and compares it with the model. */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import type { FileVersion, VersionPage } from "../../client/former-versions.ts";
+import type { ClientAccount, RecordPage } from "../../client/wire.ts";
+import type { Model } from "./model.ts";
+import { bytesOf, idOf, iso, typeOf } from "./requests.ts";
+import type { Response, Server } from "./server.ts";
+import {
+  type Actor,
+  type BucketName,
+  buckets,
+  folders,
+  type Name,
+  names,
+  type PublicFolder,
+  publicNames,
+  type Step,
+} from "./steps.ts";
+import { bucketOf, type Version } from "./store.ts";
+
+export class Difference extends Error {
+  /** What differs, without names and values: failures of one topic shrink together. */
+  readonly topic: string;
+
+  constructor(topic: string, detail: string) {
+    super(`${topic}: ${detail}`);
+    this.topic = topic;
+  }
+}
+
+function same(topic: string, of: string, actual: unknown, expected: unknown): void {
+  const [server, model] = [JSON.stringify(actual), JSON.stringify(expected)];
+  if (server !== model) throw new Difference(topic, `${of}\n  server: ${server}\n  model:  ${model}`);
+}
+
+const texts = (xml: string, tag: string) =>
+  [...xml.matchAll(new RegExp(`<${tag}>([^<]*)<`, "g"))].map(([, text]) => text);
+const text = (xml: string, tag: string) => texts(xml, tag)[0];
+const digest = (size: number) => createHash("sha256").update(bytesOf(size)).digest("hex");
+const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
+
+export class Comparison {
+  readonly #server: Server;
+  readonly #model: Model;
+  /** Parts of the model, as they were when they were last compared. */
+  readonly #compared = new Map<string | number, string>();
+
+  constructor(server: Server, model: Model) {
+    this.#server = server;
+    this.#model = model;
+  }
+
+  #s3(path: string, by: Actor = "owner"): Promise<Response> {
+    return this.#server.send({ api: "s3", method: "GET", path: `/${path}`, by });
+  }
+
+  async #json<T>(path: string, otherwise?: T): Promise<T> {
+    const answer = await this.#server.send({ api: "http", method: "GET", path: `/v1/${path}` });
+    if (answer.status === 404 && otherwise !== undefined) return otherwise;
+    assert.equal(answer.status, 200, answer.text);
+    return JSON.parse(answer.text) as T;
+  }
+
+  async noncurrent(): Promise<readonly FileVersion[]> {
+    return this.#server.isS3Only ? [] : (await this.#json<VersionPage>("versions")).versions;
+  }
+
+  /** Unless it `readsAll`, it leaves out what the step does not name and the model has not changed. */
+  async after(step: Step, noncurrent: readonly FileVersion[], readsAll: boolean): Promise<void> {
+    const model = this.#model;
+    const { entries, buckets: settings, published, rules } = model.state;
+    const hasHttp = !this.#server.isS3Only;
+    const named: readonly unknown[] = Object.values(step);
+    const isDue = (part: string | number, ...state: readonly unknown[]) => {
+      const json = JSON.stringify(state, (key, value: unknown) =>
+        key === "id" || key === "number" ? undefined : value,
+      );
+      const isChanged = this.#compared.get(part) !== json;
+      this.#compared.set(part, json);
+      return readsAll || isChanged;
+    };
+    const due = names.filter((name) => isDue(name, model.history(name)) || named.includes(name));
+    if (hasHttp) await this.#files();
+    for (const bucket of buckets) await this.#s3Versions(bucket);
+    if (hasHttp) for (const name of due) await this.#history(name);
+    if (hasHttp)
+      await this.#trash(
+        noncurrent,
+        isDue(
+          "trash",
+          entries.filter(({ endedAt }) => endedAt !== undefined),
+        ),
+      );
+    for (const version of model.versions())
+      if (isDue(version.serial, version, model.hasPublicAcl(version))) await this.#version(version);
+    for (const bucket of buckets)
+      if (isDue(bucket, settings[bucket], published[`${bucket}/`]) || named.includes(bucket))
+        await this.#settings(bucket);
+    if (hasHttp && isDue("usage", entries)) await this.#usage();
+    if (hasHttp && isDue("rules", rules, settings)) await this.#rules();
+    const isExposureDue = isDue("exposure", published, settings);
+    for (const folder of Object.keys(publicNames) as PublicFolder[])
+      await this.#anonymous(folder, isExposureDue ? names : due, isExposureDue || published[folder] !== undefined);
+  }
+
+  async #files(): Promise<void> {
+    const { records } = await this.#json<RecordPage>("records");
+    const files = names.flatMap((name) => this.#model.current(name) ?? []);
+    same(
+      "files",
+      "name, size, type",
+      records.map(({ name, size, contentType }) => [name, size, contentType]),
+      files.map(({ name, size, html }) => [name, size, typeOf(html)]),
+    );
+    same(
+      "replicas",
+      "of the files",
+      records.map(({ name, replicas }) => [name, replicas]),
+      files.map(({ name, replicas }) => [name, replicas]),
+    );
+  }
+
+  async #s3Versions(bucket: BucketName): Promise<void> {
+    const model = this.#model;
+    const answer = await this.#s3(`${bucket}?versions`);
+    same("bucket exists", bucket, answer.status, model.exists(bucket) ? 200 : 404);
+    const listed = [...answer.text.matchAll(/<(Version|DeleteMarker)>(.*?)<\/\1>/gs)].map(([, tag, xml = ""]) => ({
+      name: `${bucket}/${text(xml, "Key")}`,
+      what: tag === "Version" ? Number(text(xml, "Size")) : "marker",
+      id: text(xml, "VersionId"),
+      isLatest: text(xml, "IsLatest") === "true",
+      at: text(xml, "LastModified"),
+    }));
+    const entries = names.filter((name) => bucketOf(name) === bucket).flatMap((name) => model.s3Entries(name));
+    for (const [at, entry] of entries.entries()) {
+      const id = listed[at]?.id;
+      const isNew = id !== "null" && model.s3Entries(entry.name).every((other) => other.id !== id);
+      if (entry.s3 === "id" && isNew) entry.id ??= id;
+    }
+    same(
+      "S3 versions",
+      "name, size, id, IsLatest",
+      listed.map(({ name, what, id, isLatest }) => [name, what, id, isLatest]),
+      entries.map((each) => [
+        each.name,
+        each.kind === "version" ? each.size : "marker",
+        idOf(each),
+        model.s3Entries(each.name)[0] === each,
+      ]),
+    );
+    const times = entries.map((entry) => iso(entry.kind === "version" ? entry.modifiedAt : entry.since));
+    if (!this.#server.isS3Only)
+      same(
+        "LastModified",
+        bucket,
+        listed.map(({ at }) => at),
+        times,
+      );
+  }
+
+  async #history(name: Name): Promise<void> {
+    const page = await this.#json<VersionPage>(`versions/${name}`, { versions: [], next: null });
+    const history = this.#model.history(name);
+    const versions = history.filter((entry) => entry.kind === "version");
+    for (const [at, version] of versions.entries()) version.number ??= page.versions[at]?.version;
+    same(
+      "history",
+      `${name}: number, size, digest, since, ended, endedAt`,
+      page.versions.map((each) => [
+        each.version,
+        each.size,
+        each.sha256.slice(0, 6),
+        each.since,
+        each.ended,
+        each.endedAt,
+      ]),
+      versions.map(({ number, size, since, ended, endedAt }) => [
+        number,
+        size,
+        digest(size).slice(0, 6),
+        iso(since),
+        ended,
+        endedAt && iso(endedAt),
+      ]),
+    );
+    same(
+      "moves",
+      name,
+      (page.events ?? []).filter(({ type }) => type === "moved").map(({ version }) => version),
+      history.filter(({ kind }) => kind === "moved").map(({ number }) => number),
+    );
+  }
+
+  async #trash(noncurrent: readonly FileVersion[], isDue: boolean): Promise<void> {
+    const model = this.#model;
+    const ended = (name: Name) => model.versions().filter((each) => each.name === name && each.endedAt !== undefined);
+    const listed = (list: readonly FileVersion[]) => list.map(({ name, version }) => [name, version]);
+    const expected = (list: readonly Version[]) => list.map(({ name, number }) => [name, number]);
+    same("noncurrent versions", "name, number", listed(noncurrent), expected(names.flatMap(ended)));
+    if (!isDue) return;
+    const shown = (await this.#json<VersionPage>("versions?deleted=true")).versions;
+    const trash = names.flatMap((name) => {
+      const last = model.pick("http", name, 0);
+      if (last?.kind !== "version" || model.current(name) !== undefined) return [];
+      // The manual leaves open whether a version is in the trash whose successor is gone for good.
+      return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];
+    });
+    same("trash", "name, number", listed(shown), expected(trash));
+  }
+
+  async #version(version: Version): Promise<void> {
+    const { name, size, html, color, tag, retention, hold = false, number } = version;
+    const { isS3Only } = this.#server;
+    if (version.s3 === undefined) {
+      const answer = await this.#server.send({
+        api: "http",
+        method: "GET",
+        path: `/v1/files/${name}?version=${number}`,
+      });
+      return same(
+        "undo version",
+        `${name} ${number}`,
+        [answer.text, answer.headers["content-type"]],
+        [bytesOf(size), typeOf(html)],
+      );
+    }
+    const path = `${name}?versionId=${idOf(version)}`;
+    const { text: bytes, headers } = await this.#s3(version.endedAt === undefined ? name : path);
+    same(
+      "bytes and metadata",
+      path,
+      [bytes, headers["content-type"], headers["x-amz-meta-color"]],
+      [bytesOf(size), typeOf(html), color],
+    );
+    const until = headers["x-amz-object-lock-retain-until-date"];
+    same(
+      "lock",
+      path,
+      [
+        headers["x-amz-object-lock-mode"],
+        isS3Only || (until && iso(Date.parse(String(until)))),
+        headers["x-amz-object-lock-legal-hold"] === "ON",
+      ],
+      [retention?.mode, isS3Only || (retention && iso(retention.until)), hold],
+    );
+    const hasTags = headers["x-amz-tagging-count"] !== undefined;
+    same("tags", path, hasTags ? text((await this.#s3(`${path}&tagging`)).text, "Value") : undefined, tag);
+    if (isS3Only) return;
+    same("ETag is an MD5", path, !String(headers["etag"]).includes("-"), version.md5 === true);
+    same("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", `REPLICAS_${version.replicas}`);
+    same("ACL", path, (await this.#s3(`${path}&acl`)).text.includes("AllUsers"), this.#model.hasPublicAcl(version));
+  }
+
+  async #settings(bucket: BucketName): Promise<void> {
+    if (!this.#model.exists(bucket)) return;
+    const { status, lock, retain, ownership } = this.#model.bucket(bucket);
+    const read = async (resource: string, ...tags: readonly string[]) => {
+      const answer = await this.#s3(`${bucket}?${resource}`);
+      return tags.map((tag) => text(answer.text, tag));
+    };
+    same("versioning", bucket, await read("versioning", "Status"), [status]);
+    const locks = [lock && "Enabled", retain?.mode, retain?.days.toString()];
+    same("object lock", bucket, await read("object-lock", "ObjectLockEnabled", "Mode", "Days"), locks);
+    const publication = this.#model.state.published[`${bucket}/`];
+    const resource = /arn:aws:s3:::[^/"]*\/([^"]*)\*/.exec((await this.#s3(`${bucket}?policy`)).text)?.[1];
+    same("policy", bucket, resource, publication?.prefix);
+    if (!this.#server.isS3Only)
+      same("ownership", bucket, await read("ownershipControls", "ObjectOwnership"), [ownership]);
+  }
+
+  async #usage(): Promise<void> {
+    const model = this.#model;
+    const { files, bytes, replicaBytes, formerVersions } = await this.#json<ClientAccount>("clients/me");
+    const current = model.versions().filter(({ endedAt }) => endedAt === undefined);
+    const currentBytes = sum(current.map(({ size }) => size));
+    same(
+      "usage",
+      "files, bytes, replica bytes, noncurrent bytes",
+      [files, bytes, replicaBytes, formerVersions?.bytes ?? 0],
+      [
+        current.length,
+        currentBytes,
+        sum(current.map(({ size, replicas }) => size * replicas)),
+        model.usedBytes(true) - currentBytes,
+      ],
+    );
+  }
+
+  async #rules(): Promise<void> {
+    const model = this.#model;
+    const listed = (await this.#json<{ folders: Record<string, unknown>[] }>("rules")).folders;
+    for (const folder of folders) {
+      const kinds = ["replicas", "later", "deleteAfterDays", "keepVersionsDays"] as const;
+      const rules = listed.find((each) => each["folder"] === folder);
+      // A versioned bucket may show its default.
+      const shown = kinds.map((kind) => (rules?.[kind] === 36_500 ? undefined : rules?.[kind]));
+      same(
+        "rules",
+        folder,
+        shown,
+        kinds.map((kind) => model.state.rules[folder][kind]),
+      );
+    }
+  }
+
+  async #anonymous(folder: PublicFolder, due: readonly Name[], lists: boolean): Promise<void> {
+    const model = this.#model;
+    const inside = names.filter((name) => name.startsWith(folder));
+    for (const name of inside.filter((each) => due.includes(each))) {
+      const path = `${publicNames[folder]}/${name.slice(folder.length)}`;
+      const answer = await this.#s3(path, "anonymous");
+      const expected = model.shows(folder, name) ? bytesOf(Number(model.current(name)?.size)) : "refused";
+      same("anonymous read", path, [403, 404].includes(answer.status) ? "refused" : answer.text, expected);
+    }
+    if (!lists) return;
+    const answer = await this.#s3(`${publicNames[folder]}?list-type=2`, "anonymous");
+    const keys = inside.filter((name) => model.current(name) !== undefined).map((name) => name.slice(folder.length));
+    const expected = model.state.published[folder]?.list === true ? keys : "refused";
+    same(
+      "anonymous list",
+      folder,
+      [403, 404].includes(answer.status) ? "refused" : texts(answer.text, "Key"),
+      expected,
+    );
+  }
+}

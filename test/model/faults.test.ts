@@ -1,0 +1,26 @@
+/** Shrunk sequences on which a node once differed from the reference model. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { describe, run } from "./run.ts";
+import { startNodes } from "./server.ts";
+import type { Step } from "./steps.ts";
+
+const faults: Readonly<Record<string, readonly Step[]>> = {
+  "a moved file does not keep the count that a rule gave it for its age": [
+    { verb: "rule", folder: "alpha/", rules: { later: { afterDays: 1, replicas: 1 } } },
+    { verb: "put", name: "alpha/a", size: 20 },
+    { verb: "wait", hours: 49 },
+    { verb: "move", name: "alpha/a", to: "beta/a" },
+  ],
+  "a public object elsewhere in the bucket does not keep a folder from being unpublished": [
+    { verb: "publish", folder: "alpha/d/" },
+    { verb: "s3Put", name: "alpha/a", size: 10, public: true },
+    { verb: "unpublish", folder: "alpha/d/" },
+  ],
+};
+
+for (const [claim, steps] of Object.entries(faults))
+  test(`Model: ${claim}`, async () => {
+    const failure = await run(startNodes, steps);
+    assert.equal(failure && describe(failure), undefined);
+  });

@@ -1,0 +1,87 @@
+/** A real MinIO as the server of sequences, which checks the model itself. */
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { freePorts } from "../support/free-ports.ts";
+import type { Model } from "./model.ts";
+import { Connection, type Request, type Server } from "./server.ts";
+import type { Step } from "./steps.ts";
+
+/** Where MinIO RELEASE.2025-01-20 differs from deposito; docs/s3.md lists these. */
+export function differsAtMinio(step: Step, model: Model): boolean {
+  // It answers 409.
+  if (step.verb === "createBucket") return model.exists(step.bucket);
+  // It accepts settings for a bucket that was deleted, and adds delete markers where versioning was only ever suspended.
+  if (step.verb === "versioning")
+    return !model.exists(step.bucket) || (step.status === "Suspended" && !model.bucket(step.bucket).versioned);
+  // It gives no default retention to an object that comes with a legal hold.
+  if (step.verb === "s3Put")
+    return step.hold === true && step.retain === undefined && model.bucket(step.name).retain !== undefined;
+  // It turns object lock on only when a bucket is created.
+  if (step.verb === "lockBucket") return model.bucket(step.bucket).lock !== true;
+  // It adds a delete marker only to a name that has a current version.
+  return step.verb === "s3Delete" && step.version === undefined && model.current(step.name) === undefined;
+}
+
+/** Returns a function that gives each sequence buckets of its own. MinIO ends with the test. */
+export async function startMinio(t: TestContext): Promise<() => Promise<Server>> {
+  const folder = await mkdtemp(join(tmpdir(), "deposito-minio-"));
+  const [port = 0] = await freePorts(1);
+  const root = { clientId: "model", secret: randomUUID() };
+  const env = {
+    PATH: process.env["PATH"],
+    HOME: folder,
+    MINIO_ROOT_USER: root.clientId,
+    MINIO_ROOT_PASSWORD: root.secret,
+    MINIO_UPDATE: "off",
+    MINIO_BROWSER: "off",
+  };
+  const minio = spawn("minio", ["server", "--address", `127.0.0.1:${port}`, join(folder, "data")], {
+    env,
+    stdio: "ignore",
+  });
+  const exited = once(minio, "exit");
+  // MinIO closes a connection after some refusals.
+  const connection = new Connection(port, true);
+  t.after(async () => {
+    await connection.close();
+    minio.kill("SIGKILL");
+    await exited;
+    await rm(folder, { recursive: true });
+  });
+  const probe = () => connection.send({ api: "s3", method: "GET", path: "/" }, root, Date.now()).catch(() => undefined);
+  while ((await probe())?.status !== 200) {
+    if (minio.exitCode !== null) throw new Error(`minio exited with ${minio.exitCode}`);
+    await setTimeout(100);
+  }
+  let sequences = 0;
+  return async () => {
+    const suffix = ++sequences;
+    const own = (text: string) => text.replaceAll(/\b(alpha|beta|gamma)\b/g, `$1-${suffix}`);
+    const send = ({ path, headers = {}, body = "", by, ...request }: Request) => {
+      // A policy names its bucket, so its digest would change.
+      const fields = Object.entries(headers).filter(([name]) => name !== "content-md5" || own(body) === body);
+      const renamed = {
+        path: own(path),
+        body: own(body),
+        headers: Object.fromEntries(fields.map(([name, value]) => [name, own(value)])),
+      };
+      return connection.send({ ...request, ...renamed }, by === "anonymous" ? undefined : root, Date.now());
+    };
+    let nowMs = Date.now();
+    const nothing = async () => undefined;
+    return {
+      isS3Only: true,
+      clientId: root.clientId,
+      send,
+      advance: (ms) => (nowMs += ms),
+      maintain: nothing,
+      close: nothing,
+    };
+  };
+}

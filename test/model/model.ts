@@ -1,0 +1,343 @@
+/** What each step does to the reference model, or why it is refused. */
+import { type RevertAnswer, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
+import { type Actor, type BucketName, folders, type Name, names, type PublicFolder, type Step } from "./steps.ts";
+import {
+  bucketOf,
+  type Content,
+  dayMs,
+  type Entry,
+  Refusal,
+  reaches,
+  readAlike,
+  refuseIf,
+  Store,
+  type Version,
+} from "./store.ts";
+
+export class Model extends Store {
+  /** The files after each step that changed one, the newest first. */
+  readonly #snapshots: Snapshot[] = [];
+  /** `idle`: there is nothing to do, and the manuals leave open whether that is an error. */
+  #outcome: "ok" | "idle" | "partly locked" = "ok";
+
+  snapshot(back: number): Snapshot {
+    return this.#snapshots[Math.min(back, this.#snapshots.length - 1)] as Snapshot;
+  }
+
+  /** The revert of a folder stops at the first file for which the quota has no room. Which files are done by then is not defined. */
+  isUndefined(step: Step): boolean {
+    if (step.verb !== "revertFolder") return false;
+    const { files } = this.snapshot(step.back);
+    const changed = names.filter(
+      (name) => name.startsWith(step.folder) && files[name]?.serial !== this.current(name)?.serial,
+    );
+    const mostBytes = changed.reduce((sum, name) => sum + (files[name]?.size ?? 0), this.usedBytes(true));
+    return changed.length > 1 && mostBytes > this.state.quota;
+  }
+
+  takeSnapshot(): void {
+    const snapshot = snapshotOf(this);
+    const isSame = JSON.stringify(snapshot.files) === JSON.stringify(this.#snapshots[0]?.files);
+    if (!isSame) this.#snapshots.unshift(snapshot);
+  }
+
+  /** Returns `ok`, `idle`, or why the step is refused. A refusal changes nothing, but a purge removes what is not locked. */
+  apply(step: Step, answer?: RevertAnswer): string {
+    const by = step.verb === "quota" ? "owner" : (step.by ?? "owner");
+    const before = structuredClone(this.state);
+    const usedBytes = this.usedBytes(by !== "owner");
+    this.#outcome = "ok";
+    try {
+      this.#authorize(step, by);
+      this.#change(step, by, answer);
+      if (by === "adder") this.#refuseChange(before.entries);
+      refuseIf(this.usedBytes(by !== "owner") > Math.max(usedBytes, this.state.quota), "quota");
+      const erases = step.verb.startsWith("purge") || (step.verb === "s3Delete" && step.version !== undefined);
+      // What is deleted for good is erased from the past too, so the snapshots do not describe that any more.
+      if (erases && this.state.entries.length < before.entries.length) this.#snapshots.length = 0;
+      return this.#outcome;
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      this.state = before;
+      return error.message;
+    }
+  }
+
+  #authorize(step: Step, by: Actor): void {
+    if (by === "owner") return;
+    // Programs create their bucket at every start. What is outside a key's folder looks as if it did not exist.
+    const isIdle =
+      step.verb === "createBucket"
+        ? this.exists(step.bucket)
+        : ["revertFile", "s3Delete"].includes(step.verb) && "name" in step && !reaches(by, step.name);
+    refuseIf(isIdle, "idle");
+    const isOfFiles = "name" in step || step.verb === "revertFolder" || step.verb === "purgeFolder";
+    refuseIf(by === "anonymous" || !isOfFiles, "rights");
+    // Programs ask for a public ACL also where a policy makes the object public already. Such a key sets none.
+    if ("public" in step && step.public)
+      refuseIf(step.verb === "acl" || !this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
+    refuseIf(("name" in step && !reaches(by, step.name)) || ("to" in step && !reaches(by, step.to)), "rights");
+    if (by !== "adder") return;
+    refuseIf(
+      !["put", "s3Put", "copy", "s3Copy", "edit", "acl", "tag", "hold", "retain", "move"].includes(step.verb),
+      "rights",
+    );
+  }
+
+  /** An add-only key changes no file. A request of it that would change nothing may be accepted. */
+  #refuseChange(before: readonly Entry[]): void {
+    const facts = (entry: Entry | undefined) =>
+      JSON.stringify({
+        ...entry,
+        modifiedAt: 0,
+        depositedAt: 0,
+        asked: 0,
+        hold: entry?.kind === "version" && entry.hold === true,
+      });
+    const files = before.filter((entry) => entry.kind === "version" && entry.endedAt === undefined);
+    refuseIf(
+      files.some((file) => facts(file) !== facts(this.current(file.name))),
+      "rights",
+    );
+    refuseIf(this.state.entries[0]?.serial === before[0]?.serial, "idle");
+  }
+
+  #change(step: Step, by: Actor, answer: RevertAnswer | undefined): void {
+    const { state } = this;
+    switch (step.verb) {
+      case "s3Put": {
+        const { name, size, html = false, color, tag, replicas: asked, retain, hold } = step;
+        const { lock } = this.#existing(name);
+        refuseIf((retain ?? hold) !== undefined && !lock, "no object lock");
+        const retention = retain && { mode: retain.mode, until: this.now + retain.days * dayMs };
+        const publicIn = step.public && this.#epoch(name, by);
+        return this.#upload(name, { size, html, color, tag, md5: true, asked, retention, hold, publicIn }, by);
+      }
+      case "s3Copy": {
+        // As at Amazon, a copy does not get the storage class of its source.
+        const { size, html, color, tag, md5 } = this.#addressed(step);
+        this.#existing(step.to);
+        const isIdle = step.to === step.name && step.color === undefined && step.version === undefined;
+        refuseIf(isIdle, "copy onto itself");
+        const metadata = step.color === undefined ? { html, color } : { html: false, color: step.color };
+        return this.#upload(step.to, { size, tag, md5, ...metadata }, by);
+      }
+      case "s3Delete":
+        return this.#s3Delete(step);
+      case "tag":
+        this.#addressed(step).tag = step.tag;
+        return;
+      case "acl":
+        this.#addressed(step).publicIn = step.public && this.#epoch(step.name, by);
+        return;
+      case "retain": {
+        refuseIf(!this.bucket(step.name).lock, "no object lock");
+        const [version, until] = [this.#addressed(step), this.now + step.days * dayMs];
+        const { retention } = version;
+        const isWeaker = retention !== undefined && (until < retention.until || step.mode !== retention.mode);
+        refuseIf(isWeaker && this.isLocked({ ...version, hold: false }, step.bypass), "locked");
+        version.retention = { mode: step.mode, until };
+        return;
+      }
+      case "hold":
+        refuseIf(!this.bucket(step.name).lock, "no object lock");
+        this.#addressed(step).hold = step.on === true;
+        return;
+      case "createBucket":
+        if (this.exists(step.bucket)) return refuseIf(step.lock && !this.bucket(step.bucket).lock, "bucket exists");
+        state.buckets[step.bucket] = {
+          created: true,
+          ...(step.lock && { lock: true, status: "Enabled", versioned: true }),
+        };
+        return;
+      case "deleteBucket":
+        return this.#deleteBucket(step.bucket);
+      case "versioning": {
+        const bucket = this.#existing(step.bucket);
+        refuseIf(bucket.lock && step.status === "Suspended", "object lock needs versioning");
+        bucket.status = step.status;
+        if (step.status === "Enabled") bucket.versioned = true;
+        return;
+      }
+      case "lockBucket":
+        refuseIf(this.#existing(step.bucket).status !== "Enabled", "object lock needs versioning");
+        Object.assign(this.bucket(step.bucket), { lock: true, retain: step.retain });
+        return;
+      case "ownership":
+        this.#existing(step.bucket).ownership = step.enforced ? "BucketOwnerEnforced" : "ObjectWriter";
+        return;
+      case "policy": {
+        const { bucket, prefix } = step;
+        this.#existing(bucket);
+        state.published[`${bucket}/`] = prefix === undefined ? undefined : { prefix, list: false };
+        return;
+      }
+      case "put":
+        return this.#deposit(step.name, { size: step.size, html: step.html === true, asked: step.replicas }, by);
+      case "copy": {
+        const { size, html, color, tag, md5, asked } = this.#file(step.name);
+        return this.#deposit(step.to, { size, html, color, tag, md5, asked }, by);
+      }
+      case "move":
+        return this.#move(this.#file(step.name), step.to);
+      case "delete":
+        return this.remove(this.#file(step.name).name);
+      case "edit": {
+        const file = this.#file(step.name);
+        const html = step.html ?? file.html;
+        refuseIf(this.isLocked(file) && (html !== file.html || (step.replicas ?? 3) < file.replicas), "locked");
+        return this.#edit(file, { html, asked: step.replicas });
+      }
+      case "restore":
+        return restore(this, step, by);
+      case "revertFile":
+      case "revertFolder":
+        return revert(this, step, this.snapshot(step.back), answer);
+      case "purgeFile": {
+        if (step.version === undefined) {
+          const noncurrent = () => this.history(step.name).filter(({ endedAt }) => endedAt !== undefined);
+          if (noncurrent().length === 0) this.#outcome = "idle";
+          this.#purge(step.name);
+          if (noncurrent().length > 0) this.#outcome = "partly locked";
+          return;
+        }
+        const entry = this.pick("http", step.name, step.version);
+        refuseIf(entry?.kind !== "version" || entry.endedAt === undefined, "no such version");
+        refuseIf(entry?.kind === "version" && this.isLocked(entry), "locked");
+        return entry && this.destroy(entry);
+      }
+      case "purgeFolder":
+        for (const name of names) if (name.startsWith(step.folder) && reaches(by, name)) this.#purge(name);
+        return;
+      case "publish":
+        state.published[step.folder] = { prefix: "", list: step.list === true };
+        return;
+      case "unpublish":
+        return this.#unpublish(step.folder);
+      case "rule":
+        state.rules[step.folder] = { ...state.rules[step.folder], ...step.rules };
+        return;
+      case "quota":
+        state.quota = step.bytes ?? Number.POSITIVE_INFINITY;
+        return;
+      case "wait":
+        return;
+    }
+  }
+
+  #existing(path: string) {
+    refuseIf(!this.exists(bucketOf(path)), "no such bucket");
+    return this.bucket(path);
+  }
+
+  #file(name: Name): Version {
+    const file = this.current(name);
+    if (file === undefined) throw new Refusal("no such file");
+    return file;
+  }
+
+  #addressed({ name, version }: { name: Name; version?: number }): Version {
+    const entry = version === undefined ? this.#file(name) : this.pick("s3", name, version);
+    if (entry?.kind !== "version") throw new Refusal("no such version");
+    return entry;
+  }
+
+  /** For a public ACL that is being set. */
+  #epoch(name: Name, by: Actor): number | undefined {
+    const bucket = this.bucket(name);
+    refuseIf(bucket.ownership === "BucketOwnerEnforced", "ACLs are off");
+    if (by !== "owner") return undefined;
+    bucket.epoch ??= this.next();
+    return bucket.epoch;
+  }
+
+  #edit(file: Version, { asked, ...fields }: Partial<Content>): void {
+    if (!readAlike({ ...file, ...fields }, file)) file.modifiedAt = this.now;
+    Object.assign(file, fields, asked !== undefined && { asked, replicas: asked });
+  }
+
+  #isS3Version(file: Version): boolean {
+    return file.s3 === "id" || this.bucket(file.name).status === "Enabled";
+  }
+
+  /** By S3: a new object. The same bytes add nothing to the undo history. */
+  #upload(name: Name, content: Content, by: Actor): void {
+    const file = this.current(name);
+    if (file?.size !== content.size || this.#isS3Version(file)) return void this.arrive(name, content, by === "adder");
+    this.#renew(file, { publicIn: undefined, ...content });
+    file.modifiedAt = this.now;
+  }
+
+  /** By the HTTP API: the same bytes edit the version, unless that would change an S3 version or weaken a locked one. */
+  #deposit(name: Name, content: Content, by: Actor): void {
+    const file = this.current(name);
+    if (file?.size !== content.size) return void this.arrive(name, content, by === "adder");
+    const edited = { ...file, ...content, publicIn: undefined, retention: undefined, hold: undefined };
+    const isWeaker = this.isLocked(file) && (content.asked ?? file.replicas) < file.replicas;
+    if (isWeaker || (!readAlike(edited, file) && this.#isS3Version(file))) return void this.arrive(name, edited);
+    this.#renew(file, content);
+  }
+
+  #renew(file: Version, content: Content): void {
+    this.#edit(file, content);
+    file.depositedAt = this.now;
+  }
+
+  #move(file: Version, to: Name): void {
+    if (file.name === to) return;
+    refuseIf(this.isLocked(file), "locked");
+    const publicIn = this.hasPublicAcl(file) && this.hasAclsOn(to) ? this.bucket(to).epoch : undefined;
+    const pointer = this.depart(file);
+    this.remove(file.name);
+    pointer.to = this.arrive(
+      to,
+      { ...file, publicIn, retention: undefined, hold: undefined },
+      false,
+      this.countAfterMove(file, to),
+    ).serial;
+  }
+
+  #s3Delete({ name, version, bypass }: Step<"s3Delete">): void {
+    const { versioned } = this.#existing(name);
+    if (version === undefined || !versioned) return this.remove(name);
+    const entry = this.pick("s3", name, version);
+    if (entry === undefined) return;
+    refuseIf(entry.kind === "version" && this.isLocked(entry, bypass), "locked");
+    const wasLatest = this.s3Entries(name)[0] === entry;
+    this.destroy(entry);
+    const [latest] = this.s3Entries(name);
+    if (wasLatest && latest?.kind === "version") Object.assign(latest, { endedAt: undefined, ended: undefined });
+  }
+
+  #purge(name: Name): void {
+    const noncurrent = this.history(name).filter(({ endedAt }) => endedAt !== undefined);
+    const locked = noncurrent.filter((entry) => entry.kind === "version" && this.isLocked(entry));
+    // Without its delete markers a locked version would be the file again.
+    for (const entry of noncurrent)
+      if (entry.kind === "marker" ? locked.length === 0 : !locked.includes(entry)) this.destroy(entry);
+  }
+
+  #deleteBucket(bucket: BucketName): void {
+    this.#existing(bucket);
+    const isInUse = this.state.entries.some(({ name, s3 }) => bucketOf(name) === bucket && s3 !== undefined);
+    refuseIf(isInUse, "bucket not empty");
+    this.#unpublish(`${bucket}/`);
+    this.state.buckets[bucket] = {};
+    for (const folder of folders) if (bucketOf(folder) === bucket) this.state.rules[folder] = {};
+  }
+
+  #unpublish(folder: PublicFolder): void {
+    const { published } = this.state;
+    const top = `${bucketOf(folder)}/` as const;
+    if (folder === top) this.bucket(folder).epoch = undefined;
+    else {
+      // An ACL counts also while the ownership setting turns it off, since that can be taken back.
+      const { epoch } = this.bucket(folder);
+      const hasAcl =
+        epoch !== undefined && names.some((name) => name.startsWith(folder) && this.current(name)?.publicIn === epoch);
+      refuseIf(published[top] !== undefined || hasAcl, "public through the bucket");
+    }
+    for (const each of Object.keys(published) as PublicFolder[])
+      if (each.startsWith(folder)) published[each] = undefined;
+  }
+}

@@ -1,0 +1,142 @@
+/** The request for each step. */
+import { createHash } from "node:crypto";
+import type { Model } from "./model.ts";
+import type { Request } from "./server.ts";
+import { type Name, publicNames, type Step } from "./steps.ts";
+import { dayMs, type Entry } from "./store.ts";
+
+export const bytesOf = (size: number): string => String(size / 10).repeat(size);
+export const typeOf = (html: boolean | undefined): string => (html === true ? "text/html" : "text/plain");
+export const iso = (ms: number): string => new Date(ms).toISOString();
+export const idOf = (entry: Entry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");
+
+type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
+
+function present(fields: Fields): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
+  );
+}
+
+function s3(method: string, path: string, headers: Fields = {}, body = ""): Request {
+  const md5 = body === "" ? undefined : createHash("md5").update(body).digest("base64");
+  return { api: "s3", method, path: `/${path}`, headers: present({ ...headers, "content-md5": md5 }), body };
+}
+
+function http(method: string, path: string, json?: object): Request {
+  const body = json && { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
+  return { api: "http", method, path: `/v1/${path}`, ...body };
+}
+
+/** `xml("A/B", "c")` is `<A><B>c</B></A>`. */
+function xml(path: string, ...content: readonly (string | number)[]): string {
+  return path.split("/").reduceRight((inner, tag) => `<${tag}>${inner}</${tag}>`, content.join(""));
+}
+
+export function requestFor(step: Exclude<Step, { verb: "wait" }>, model: Model, clientId: string): Request {
+  const object = ({ name, version }: { name: Name; version?: number }, resource?: string) => {
+    const id = version === undefined ? undefined : `versionId=${idOf(model.pick("s3", name, version))}`;
+    const query = [resource, id].filter((part) => part !== undefined).join("&");
+    return query === "" ? name : `${name}?${query}`;
+  };
+  const numberOf = (name: Name, version: number) => model.pick("http", name, version)?.number ?? 1;
+  const until = (days: number) => iso(model.now + days * dayMs);
+  const bypass = { "x-amz-bypass-governance-retention": "bypass" in step ? step.bypass : undefined };
+  switch (step.verb) {
+    case "s3Put": {
+      const headers = {
+        "content-type": typeOf(step.html),
+        "deposito-replicas": step.replicas,
+        "x-amz-meta-color": step.color,
+        "x-amz-tagging": step.tag && `tag=${step.tag}`,
+        "x-amz-acl": step.public && "public-read",
+        "x-amz-object-lock-mode": step.retain?.mode,
+        "x-amz-object-lock-retain-until-date": step.retain && until(step.retain.days),
+        "x-amz-object-lock-legal-hold": step.hold && "ON",
+      };
+      return s3("PUT", step.name, headers, bytesOf(step.size));
+    }
+    case "s3Copy": {
+      const metadata = {
+        "x-amz-metadata-directive": "REPLACE",
+        "x-amz-meta-color": step.color,
+        "content-type": typeOf(false),
+      };
+      return s3("PUT", step.to, { "x-amz-copy-source": `/${object(step)}`, ...(step.color !== undefined && metadata) });
+    }
+    case "s3Delete":
+      return s3("DELETE", object(step), bypass);
+    case "tag":
+      return s3(
+        "PUT",
+        object(step, "tagging"),
+        {},
+        xml("Tagging/TagSet/Tag", xml("Key", "tag"), xml("Value", step.tag)),
+      );
+    case "acl":
+      return s3("PUT", object(step, "acl"), { "x-amz-acl": step.public ? "public-read" : "private" });
+    case "retain": {
+      const body = xml("Retention", xml("Mode", step.mode), xml("RetainUntilDate", until(step.days)));
+      return s3("PUT", object(step, "retention"), bypass, body);
+    }
+    case "hold":
+      return s3("PUT", object(step, "legal-hold"), {}, xml("LegalHold/Status", step.on ? "ON" : "OFF"));
+    case "createBucket":
+      return s3("PUT", step.bucket, { "x-amz-bucket-object-lock-enabled": step.lock });
+    case "deleteBucket":
+      return s3("DELETE", step.bucket);
+    case "versioning":
+      return s3("PUT", `${step.bucket}?versioning`, {}, xml("VersioningConfiguration/Status", step.status));
+    case "lockBucket": {
+      const { retain } = step;
+      const rule = retain ? xml("Rule/DefaultRetention", xml("Mode", retain.mode), xml("Days", retain.days)) : "";
+      const body = xml("ObjectLockConfiguration", xml("ObjectLockEnabled", "Enabled"), rule);
+      return s3("PUT", `${step.bucket}?object-lock`, {}, body);
+    }
+    case "ownership": {
+      const body = xml(
+        "OwnershipControls/Rule/ObjectOwnership",
+        step.enforced ? "BucketOwnerEnforced" : "ObjectWriter",
+      );
+      return s3("PUT", `${step.bucket}?ownershipControls`, {}, body);
+    }
+    case "policy": {
+      if (step.prefix === undefined) return s3("DELETE", `${step.bucket}?policy`);
+      const Resource = `arn:aws:s3:::${step.bucket}/${step.prefix}*`;
+      const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }];
+      return s3("PUT", `${step.bucket}?policy`, {}, JSON.stringify({ Version: "2012-10-17", Statement }));
+    }
+    case "put": {
+      const headers = present({ "content-type": typeOf(step.html), "deposito-replicas": step.replicas });
+      return { ...http("PUT", `files/${step.name}`), headers, body: bytesOf(step.size) };
+    }
+    case "copy":
+      return http("POST", `copies/${step.to}`, { from: step.name });
+    case "move":
+      return http("PATCH", `records/${step.name}`, { name: step.to });
+    case "delete":
+      return http("DELETE", `files/${step.name}`);
+    case "edit":
+      return http("PATCH", `records/${step.name}`, { replicas: step.replicas, contentType: step.html && typeOf(true) });
+    case "restore":
+      return http("POST", `versions/${step.name}`, { version: numberOf(step.name, step.version) });
+    case "revertFile":
+      return http("POST", "reverts", { prefix: step.name, exact: true, to: iso(model.snapshot(step.back).at) });
+    case "revertFolder":
+      return http("POST", "reverts", { prefix: step.folder, to: iso(model.snapshot(step.back).at) });
+    case "purgeFile": {
+      const query = step.version === undefined ? "" : `?version=${numberOf(step.name, step.version)}`;
+      return http("DELETE", `versions/${step.name}${query}`);
+    }
+    case "purgeFolder":
+      return http("POST", "purges", { prefix: step.folder });
+    case "publish":
+      return http("PUT", `public-folders/${step.folder}`, { name: publicNames[step.folder], list: step.list });
+    case "unpublish":
+      return http("DELETE", `public-folders/${step.folder}`);
+    case "rule":
+      return http("PATCH", "rules", { folder: step.folder, ...step.rules });
+    case "quota":
+      return { ...http("PATCH", `clients/${clientId}`, { quotaBytes: step.bytes ?? null }), by: "operator" };
+  }
+}

@@ -1,0 +1,127 @@
+/** Runs a sequence against a server and the model, and shrinks it if they differ. */
+import assert, { AssertionError } from "node:assert/strict";
+import fc from "fast-check";
+import { Comparison, Difference } from "./compare.ts";
+import { Model } from "./model.ts";
+import { requestFor } from "./requests.ts";
+import type { RevertAnswer } from "./revert.ts";
+import type { Server } from "./server.ts";
+import { type Step, sequence, type Verb } from "./steps.ts";
+
+/** How often each outcome occurred: `move: ok`, `move: locked`. */
+export type Outcomes = Map<string, number>;
+
+export interface RunOptions {
+  readonly outcomes?: Outcomes;
+  /** Everything is read after every so many steps, and after the last. In between: the lists, and what a step names or changes. */
+  readonly readAllEvery?: number;
+  /** Steps to leave out, because the server is known to differ. */
+  readonly skips?: (step: Step, model: Model) => boolean;
+}
+
+export interface Failure {
+  /** Up to the step after which they differ. */
+  readonly steps: readonly Step[];
+  readonly difference: Difference;
+}
+
+export async function run(
+  start: () => Promise<Server>,
+  steps: readonly Step[],
+  { outcomes = new Map(), readAllEvery = 1, skips }: RunOptions = {},
+): Promise<Failure | undefined> {
+  const server = await start();
+  const model = new Model();
+  const comparison = new Comparison(server, model);
+  model.now = server.advance(0);
+  model.takeSnapshot();
+  let done = 0;
+  try {
+    for (const step of steps) {
+      done += 1;
+      model.now = server.advance(1000 + (step.verb === "wait" ? step.hours * 3_600_000 : 0));
+      const outcome = `${step.verb}: ${model.isUndefined(step) || skips?.(step, model) === true ? "skipped" : await perform(step, server, model)}`;
+      outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
+      await server.maintain();
+      const noncurrent = await comparison.noncurrent();
+      model.maintain(({ name, number }) => noncurrent.some((each) => each.name === name && each.version === number));
+      await comparison.after(step, noncurrent, done % readAllEvery === 0 || done === steps.length);
+      model.takeSnapshot();
+    }
+    return undefined;
+  } catch (error) {
+    const isOfModel = error instanceof AssertionError;
+    const difference = isOfModel
+      ? new Difference(error.message.replaceAll(/(alpha|beta)\S*/g, "NAME"), error.message)
+      : error;
+    if (!(difference instanceof Difference)) throw error;
+    return { steps: steps.slice(0, done), difference };
+  } finally {
+    await server.close();
+  }
+}
+
+/** Returns the outcome on which both agree. */
+async function perform(step: Step, server: Server, model: Model): Promise<string> {
+  if (step.verb === "wait") return "ok";
+  const { status, text } = await server.send({ by: step.by ?? "owner", ...requestFor(step, model, server.clientId) });
+  const isAccepted = status < 300;
+  const isRevert = step.verb === "revertFile" || step.verb === "revertFolder";
+  const reason = model.apply(step, isRevert && isAccepted ? (JSON.parse(text) as RevertAnswer) : undefined);
+  const isRefused = (status >= 400 && status < 500) || status === 507;
+  if ((isAccepted && ["ok", "idle"].includes(reason)) || (isRefused && reason !== "ok")) return reason;
+  throw new Difference(`${step.verb} is answered ${status}, the model says ${reason}`, text);
+}
+
+/** Leaves out steps, and then their optional fields, for as long as the same kind of difference remains. */
+export async function shrink(start: () => Promise<Server>, failure: Failure, { skips }: RunOptions): Promise<Failure> {
+  let least = failure;
+  const attempt = async (steps: readonly Step[]) => {
+    const found = await run(start, steps, { readAllEvery: steps.length, ...(skips && { skips }) });
+    if (found?.difference.topic === failure.difference.topic) least = found;
+  };
+  for (const width of [8, 4, 2, 1, 1]) {
+    for (let at = least.steps.length - 1 - width; at >= 0; at -= width) {
+      if (at < least.steps.length) await attempt(least.steps.toSpliced(at, width));
+    }
+  }
+  for (let at = 0; at < least.steps.length; at += 1) {
+    for (const field of ["by", "html", "replicas", "color", "public", "hold", "bypass", "lock", "retain"]) {
+      const step = least.steps[at];
+      if (step === undefined || !(field in step)) continue;
+      await attempt(least.steps.with(at, JSON.parse(JSON.stringify({ ...step, [field]: undefined })) as Step));
+    }
+  }
+  return least;
+}
+
+export function describe({ steps, difference }: Failure): string {
+  const lines = steps.map(
+    (step) =>
+      `  ${JSON.stringify(step)
+        .replaceAll(/"(\w+)":/g, "$1: ")
+        .replaceAll(",", ", ")},`,
+  );
+  return `${lines.join("\n")}\n${difference.message}`;
+}
+
+export interface Seeds extends RunOptions {
+  readonly first: number;
+  readonly last: number;
+  readonly verbs: readonly Verb[];
+  /** Leaves out what the server does not support. */
+  readonly adapt?: (steps: readonly Step[]) => readonly Step[];
+}
+
+/** Runs a sequence of 40 steps for each seed. @throws with the shrunk steps of the first one that fails */
+export async function runSeeds(
+  start: () => Promise<Server>,
+  { first, last, verbs, adapt, ...options }: Seeds,
+): Promise<void> {
+  const arbitrary = sequence(40, verbs);
+  for (let seed = first; seed <= last; seed += 1) {
+    const [steps = []] = fc.sample(arbitrary, { seed, numRuns: 1, unbiased: true });
+    const failure = await run(start, adapt?.(steps) ?? steps, options);
+    if (failure !== undefined) assert.fail(`seed ${seed}:\n${describe(await shrink(start, failure, options))}`);
+  }
+}

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { examples } from "../support/long-form.ts";
+import { type Outcomes, runSeeds } from "./run.ts";
+import { startNodes } from "./server.ts";
+import { verbs } from "./steps.ts";
+
+// DEPOSITO_MODEL_SEEDS=1001-2000 runs other sequences, so that processes can share a range.
+const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(24, 200)}`)
+  .split("-")
+  .map(Number);
+const readAllEvery = Number(process.env["DEPOSITO_MODEL_READ_ALL_EVERY"] ?? 20);
+
+test(`Model: a node agrees with the reference model on the sequences ${first} to ${last}`, async (t) => {
+  const outcomes: Outcomes = new Map();
+  await runSeeds(startNodes, { first, last, verbs, outcomes, readAllEvery });
+  t.diagnostic(
+    [...outcomes]
+      .map(([outcome, count]) => `${outcome} ${count}`)
+      .toSorted()
+      .join(", "),
+  );
+  // Rare outcomes need many sequences.
+  if (last - first + 1 < 200) return;
+  const seen = [...outcomes.keys()];
+  const isRefused = (verb: string) =>
+    seen.some((outcome) => outcome.startsWith(`${verb}: `) && !/ok$|idle$|skipped$/.test(outcome));
+  assert.deepEqual(
+    verbs.filter((verb) => !outcomes.has(`${verb}: ok`)),
+    [],
+    "never accepted",
+  );
+  assert.deepEqual(
+    verbs.filter((verb) => !isRefused(verb)),
+    ["quota", "wait"],
+    "never refused",
+  );
+  for (const reason of ["quota", "locked", "bucket not empty", "ACLs are off", "public through the bucket"])
+    assert.ok(
+      seen.some((outcome) => outcome.endsWith(`: ${reason}`)),
+      `never refused as: ${reason}`,
+    );
+});

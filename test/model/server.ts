@@ -1,0 +1,176 @@
+/** A server that sequences run against, and the in-process cluster as one. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import type { TestContext } from "node:test";
+import { Client } from "undici";
+import { systemChance } from "../../node/base/chance.ts";
+import type { Clock } from "../../node/base/clock.ts";
+import type { NodeId } from "../../node/base/ids.ts";
+import { silentLogger as logger } from "../../node/base/logger.ts";
+import { createMetrics } from "../../node/base/metrics.ts";
+import { DoorTally } from "../../node/depot/door-tally.ts";
+import { defaultApiLimits } from "../../node/door/context.ts";
+import { createApi } from "../../node/door/http/api.ts";
+import { HttpMetrics } from "../../node/door/http-metrics.ts";
+import { createS3Door } from "../../node/door/s3/door.ts";
+import { FormerEnds } from "../../node/upkeep/leader/former-ends.ts";
+import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { signRequest } from "../s3/support/sign-request.ts";
+import { simulatedPlace } from "../storage/test-disks.ts";
+import { DepotCluster } from "../support/depot-cluster.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+import { nodeStatus } from "../support/node-status.ts";
+import { type Actor, keyFolder } from "./steps.ts";
+
+export interface Request {
+  readonly api: "s3" | "http";
+  readonly method: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly by?: Actor | "operator";
+}
+
+export interface Response {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  readonly text: string;
+}
+
+export interface Server {
+  /** It has neither the HTTP API nor a test clock. */
+  readonly isS3Only: boolean;
+  readonly clientId: string;
+  send(request: Request): Promise<Response>;
+  /** Lets time pass, and returns the new time. */
+  advance(ms: number): number;
+  /** Resolves when the leader has applied all rules. */
+  maintain(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface Credentials {
+  readonly clientId: string;
+  readonly secret: string;
+}
+
+/** One connection to a port of this machine. */
+export class Connection {
+  readonly #client: Client;
+  readonly #port: number;
+  readonly #reset: boolean;
+
+  /** `reset`: each request gets a connection of its own. */
+  constructor(port: number, reset = false) {
+    this.#reset = reset;
+    this.#port = port;
+    this.#client = new Client(`http://127.0.0.1:${port}`);
+  }
+
+  async send(
+    { api, method, path, headers = {}, body = "" }: Request,
+    as: Credentials | undefined,
+    nowMs: number,
+  ): Promise<Response> {
+    let fields = headers;
+    if (as !== undefined && api === "http")
+      fields = { ...headers, authorization: `Basic ${btoa(`${as.clientId}:${as.secret}`)}` };
+    if (as !== undefined && api === "s3")
+      fields = signRequest({ ...as, method, url: path, headers, body, port: this.#port, nowMs });
+    const answer = await this.#client.request({
+      method,
+      path,
+      headers: fields,
+      body: body === "" ? null : body,
+      reset: this.#reset,
+    });
+    return { status: answer.statusCode, headers: answer.headers, text: await answer.body.text() };
+  }
+
+  close(): Promise<void> {
+    return this.#client.destroy();
+  }
+}
+
+const adminToken = "the token of an operator, for tests";
+
+/** Three new nodes with one client, its limited keys, and both ports of the first node. */
+export async function startNodes(): Promise<Server> {
+  // The time jumps by days, and no timer fires: some would do so millions of times.
+  const startMs = Date.parse("2030-01-01T12:00:00Z");
+  let wallMs = startMs;
+  const clock: Clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
+  const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newPlace: simulatedPlace };
+  // `close` stops them: a hook of the test would keep thousands of clusters in memory.
+  const cluster = await DepotCluster.start(options, { after: () => undefined } as unknown as TestContext);
+  const { id: self, depot, replication } = cluster.node(0);
+  const unused = () => assert.fail("no step uses it");
+  const shared = {
+    self,
+    depot,
+    replication,
+    clock,
+    logger,
+    tally: new DoorTally(clock),
+    traffic: { after: unused },
+    backup: unused,
+    config: { adminToken, registration: "open", limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 } } as const,
+    onFatal: (error: unknown) => void cluster.fatal.push(error),
+    limits: defaultApiLimits,
+  };
+  const servers = [
+    createApi({ ...shared, metrics: createMetrics(), consolePage: async () => undefined }).server,
+    createS3Door({
+      ...shared,
+      metrics: createMetrics(),
+      requests: new HttpMetrics(createMetrics()),
+      chance: systemChance,
+      settings: { domains: [], storageClasses: {} },
+      defaultReplicas: 2,
+    }),
+  ];
+  await Promise.all(servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")));
+  const [http, s3] = servers.map((server) => new Connection((server.address() as AddressInfo).port)) as [
+    Connection,
+    Connection,
+  ];
+  const keys = new Map<Request["by"], Credentials>([["owner", { clientId: cluster.client, secret: cluster.secret }]]);
+  const send = ({ by = "owner", ...request }: Request) => {
+    const headers = { ...request.headers, ...(by === "operator" && { authorization: `Bearer ${adminToken}` }) };
+    return (request.api === "s3" ? s3 : http).send({ ...request, headers }, keys.get(by), wallMs);
+  };
+  for (const [actor, key] of [
+    ["folder", { can: "write", folder: keyFolder }],
+    ["adder", { can: "add" }],
+  ] as const) {
+    const headers = { "content-type": "application/json" };
+    const { text } = await send({ api: "http", method: "POST", path: "/v1/keys", headers, body: JSON.stringify(key) });
+    const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
+    keys.set(actor, { clientId: keyId, secret });
+  }
+  const heard = (node: NodeId) => ({
+    status: nodeStatus(node, { freeBytes: 1e12, takesBytes: true }),
+    lastSeenWallMs: 0,
+    alive: true,
+  });
+  const leader = { group: replication, heard, limits: { minFreeBytes: 0 }, clock };
+  return {
+    isS3Only: false,
+    clientId: cluster.client,
+    send,
+    advance: (ms) => (wallMs += ms),
+    async maintain() {
+      // New walks have nothing to rest from. One round may make work for the next.
+      for (let applied = -1; applied !== replication.applied; ) {
+        applied = replication.applied;
+        for (const walk of [new RuleWalk(leader), new FormerEnds(leader)]) while (await walk.step());
+      }
+    },
+    async close() {
+      await Promise.all([http.close(), s3.close()]);
+      await Promise.all(servers.map((server) => once(server.close(), "close")));
+      await cluster.stop();
+    },
+  };
+}

@@ -1,0 +1,180 @@
+/** What a sequence consists of. Steps are plain data, so that a failing sequence can be pasted into a test. */
+import fc from "fast-check";
+
+export const buckets = ["alpha", "beta"] as const;
+export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
+export const folders = ["", "alpha/", "alpha/d/", "beta/"] as const;
+/** The folders that can be published, and their public names. */
+export const publicNames = { "alpha/": "alpha", "alpha/d/": "gamma", "beta/": "beta" } as const;
+/** The key `folder` may write here. */
+export const keyFolder = "alpha/d/";
+
+export type BucketName = (typeof buckets)[number];
+export type Name = (typeof names)[number];
+export type Folder = (typeof folders)[number];
+export type PublicFolder = keyof typeof publicNames;
+export type Actor = "owner" | "folder" | "adder" | "anonymous";
+export type Mode = "GOVERNANCE" | "COMPLIANCE";
+
+export interface Period {
+  readonly mode: Mode;
+  readonly days: number;
+}
+
+export interface Rules {
+  readonly replicas?: number | null;
+  readonly later?: { readonly afterDays: number; readonly replicas: number } | null;
+  readonly deleteAfterDays?: number | null;
+  readonly keepVersionsDays?: number | null;
+}
+
+/** `version` counts back from the newest entry of the name, and wraps around. Without it, the current file is meant. */
+interface Target {
+  readonly name: Name;
+  readonly version?: number;
+}
+
+/** Files of one size have the same bytes. */
+interface Upload {
+  readonly name: Name;
+  readonly size: number;
+  readonly html?: true;
+  readonly replicas?: number;
+}
+
+interface Verbs {
+  s3Put: Upload & { color?: string; tag?: string; public?: true; retain?: Period; hold?: true };
+  s3Copy: Target & { to: Name; color?: string };
+  s3Delete: Target & { bypass?: true };
+  tag: Target & { tag: string };
+  acl: Target & { public?: true };
+  retain: Target & Period & { bypass?: true };
+  hold: Target & { on?: true };
+  createBucket: { bucket: BucketName; lock?: true };
+  deleteBucket: { bucket: BucketName };
+  versioning: { bucket: BucketName; status: "Enabled" | "Suspended" };
+  lockBucket: { bucket: BucketName; retain?: Period };
+  ownership: { bucket: BucketName; enforced?: true };
+  /** Without `prefix` the policy is deleted. */
+  policy: { bucket: BucketName; prefix?: "" | "d/" };
+  put: Upload;
+  copy: { name: Name; to: Name };
+  move: { name: Name; to: Name };
+  delete: { name: Name };
+  edit: { name: Name; replicas?: number; html?: true };
+  restore: { name: Name; version: number };
+  /** To the state `back` changes ago. */
+  revertFile: { name: Name; back: number };
+  revertFolder: { folder: Folder; back: number };
+  purgeFile: Target;
+  purgeFolder: { folder: Folder };
+  publish: { folder: PublicFolder; list?: true };
+  unpublish: { folder: PublicFolder };
+  rule: { folder: Folder; rules: Rules };
+  quota: { bytes?: number };
+  wait: { hours: number };
+}
+
+export type Verb = keyof Verbs;
+export type Step<V extends Verb = Verb> = { [K in V]: Readonly<{ verb: K; by?: Actor } & Verbs[K]> }[V];
+
+/** A value in one of `times` cases. */
+function sometimes<T>(times: number, value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
+  return fc.oneof({ arbitrary: fc.constant(undefined), weight: times - 1 }, { arbitrary: value, weight: 1 });
+}
+
+const one = fc.constantFrom;
+const flag = (times: number) => sometimes(times, fc.constant(true));
+const name = one(...names, "alpha/a", "alpha/d/b");
+const bucket = one(...buckets, "alpha");
+const folder = one(...folders, "alpha/");
+const publicFolder = one("alpha/", "alpha/d/", "beta/");
+const version = one(0, 0, 1, 1, 2, 3);
+const target = { name, version: sometimes(2, version) };
+const replicas = one(1, 2, 3);
+const word = one("red", "blue");
+const periodFields = { mode: one("GOVERNANCE", "COMPLIANCE"), days: one(1, 3) };
+const period = fc.record(periodFields);
+const upload = { name, size: one(10, 20, 30, 40), html: flag(5), replicas: sometimes(5, replicas) };
+const back = one(0, 1, 1, 2, 2, 3, 4, 6, 9);
+const rules = fc.oneof(
+  { arbitrary: fc.record({ keepVersionsDays: one(null, 0, 1, 2, 30) }), weight: 3 },
+  { arbitrary: fc.record({ replicas: one(null, 1, 3) }), weight: 2 },
+  { arbitrary: fc.record({ later: one(null, { afterDays: 1, replicas: 1 }) }), weight: 1 },
+  { arbitrary: fc.record({ deleteAfterDays: one(null, 0, 1, 2) }), weight: 1 },
+);
+
+/** A sequence leaves out some topics, so that the steps of the others meet more often. */
+const topics = ["versions", "locks", "public", "history", "rules", "quota", "buckets"] as const;
+type Topic = (typeof topics)[number];
+type Kind = readonly [weight: number, topic: Topic | "files", fields: Record<string, fc.Arbitrary<unknown>>];
+
+function kinds(has: (topic: Topic) => boolean): Record<Verb, Kind> {
+  const within = (topic: Topic, value: fc.Arbitrary<unknown>) => (has(topic) ? value : fc.constant(undefined));
+  const s3Upload = {
+    ...upload,
+    color: sometimes(3, word),
+    tag: sometimes(5, word),
+    public: within("public", flag(3)),
+    retain: within("locks", sometimes(6, period)),
+    hold: within("locks", flag(12)),
+  };
+  return {
+    s3Put: [12, "files", s3Upload],
+    s3Copy: [3, "files", { ...target, to: name, color: sometimes(2, word) }],
+    s3Delete: [7, "files", { ...target, bypass: within("locks", flag(3)) }],
+    tag: [1, "files", { ...target, tag: word }],
+    acl: [3, "public", { ...target, public: one(true, true, undefined) }],
+    retain: [3, "locks", { ...target, ...periodFields, bypass: flag(3) }],
+    hold: [2, "locks", { ...target, on: flag(2) }],
+    createBucket: [3, "buckets", { bucket, lock: within("locks", flag(3)) }],
+    deleteBucket: [5, "buckets", { bucket: one(...buckets) }],
+    versioning: [4, "versions", { bucket, status: one("Enabled", "Suspended") }],
+    lockBucket: [2, "locks", { bucket, retain: fc.option(period, { nil: undefined }) }],
+    ownership: [1, "public", { bucket, enforced: flag(2) }],
+    policy: [1, "public", { bucket, prefix: one(undefined, "", "d/") }],
+    put: [8, "files", upload],
+    copy: [2, "files", { name, to: name }],
+    move: [6, "files", { name, to: name }],
+    delete: [3, "files", { name }],
+    edit: [2, "files", { name, replicas: sometimes(2, replicas), html: flag(2) }],
+    restore: [4, "history", { name, version }],
+    revertFile: [2, "history", { name, back }],
+    revertFolder: [5, "history", { folder, back }],
+    purgeFile: [1, "history", target],
+    purgeFolder: [1, "buckets", { folder }],
+    publish: [1, "public", { folder: publicFolder, list: flag(2) }],
+    unpublish: [2, "public", { folder: publicFolder }],
+    rule: [4, "rules", { folder, rules }],
+    quota: [2, "quota", { bytes: one(undefined, 50, 80, 120) }],
+    wait: [3, "files", { hours: one(7, 25, 49) }],
+  };
+}
+
+export const verbs = Object.keys(kinds(() => true)) as readonly Verb[];
+
+/** Steps of the given verbs; the first few make buckets and turn versions on. */
+export function sequence(length: number, allowed: readonly Verb[] = verbs): fc.Arbitrary<readonly Step[]> {
+  const by = sometimes(5, one("folder", "folder", "adder", "adder", "anonymous"));
+  return fc.tuple(...topics.map(() => one(true, true, false))).chain((drawn) => {
+    const has = (topic: Topic | "files") => topic === "files" || drawn[topics.indexOf(topic)] === true;
+    const choices = Object.entries(kinds(has))
+      .filter(([verb, [, topic]]) => has(topic) && allowed.includes(verb as Verb))
+      .map(([verb, [weight, , fields]]) => ({
+        arbitrary: fc.record({ verb: fc.constant(verb), ...fields, by }),
+        weight,
+      }));
+    const opening = [
+      { verb: one("rule"), folder: one(""), rules: fc.record({ keepVersionsDays: one(0, 2, 30, 30) }) },
+      { verb: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
+      { verb: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
+      ...(has("versions") ? [{ verb: one("versioning"), bucket, status: one("Enabled") }] : []),
+    ].map((fields) => fc.record<Record<string, unknown>>(fields));
+    const rest = fc.array(fc.oneof(...choices), { minLength: length, maxLength: length });
+    return fc.tuple(fc.tuple(...opening), rest).map((parts) => {
+      // The round trip drops the fields that are undefined.
+      const steps = JSON.parse(JSON.stringify(parts.flat())) as readonly Step[];
+      return steps.filter(({ verb }) => allowed.includes(verb)).slice(0, length);
+    });
+  });
+}

@@ -1,0 +1,289 @@
+/**
+ * The state of the reference model: buckets, and a history for each name. It is written from Amazon's manual and from docs/, and
+ * imports nothing of the product.
+ */
+
+import type { Period, PublicFolder, Rules } from "./steps.ts";
+import { type Actor, type BucketName, type Folder, folders, keyFolder, type Mode, type Name, names } from "./steps.ts";
+
+export const dayMs = 86_400_000;
+const defaultReplicas = 2;
+
+/** What a copy or a move takes along. */
+export interface Content {
+  size: number;
+  html: boolean;
+  color?: string | undefined;
+  tag?: string | undefined;
+  /** It came by S3, so its ETag is an MD5. */
+  md5?: boolean | undefined;
+  /** The replica count that a request asked for. */
+  asked?: number | undefined;
+  /** The epoch of the bucket's ACLs in which it was made public. */
+  publicIn?: number | undefined;
+  retention?: { mode: Mode; until: number } | undefined;
+  hold?: boolean | undefined;
+}
+
+interface EntryBase {
+  readonly serial: number;
+  readonly name: Name;
+  readonly since: number;
+  /** How S3 lists it. Undefined: it belongs to the undo history. */
+  s3: "id" | "null" | undefined;
+  endedAt?: number | undefined;
+  /** S3's id and the HTTP API's number are opaque. They are learned when the entry is first listed, and must never change. */
+  id?: string | undefined;
+  number?: number | undefined;
+}
+
+export interface Version extends EntryBase, Content {
+  readonly kind: "version";
+  replicas: number;
+  modifiedAt: number;
+  depositedAt: number;
+  ended?: "replaced" | "deleted" | undefined;
+}
+
+type Count = Pick<Version, "replicas" | "asked">;
+
+export type Entry =
+  | Version
+  | (EntryBase & ({ readonly kind: "marker" } | { readonly kind: "moved"; readonly isOfS3: boolean; to: number }));
+
+export interface Bucket {
+  created?: boolean;
+  status?: "Enabled" | "Suspended";
+  /** Versioning was enabled at some time. */
+  versioned?: boolean;
+  lock?: boolean;
+  retain?: Period | undefined;
+  ownership?: "BucketOwnerEnforced" | "ObjectWriter";
+  /** Set from the first public ACL until the bucket is unpublished. */
+  epoch?: number | undefined;
+}
+
+export class Refusal extends Error {}
+
+export function refuseIf(condition: boolean | undefined, reason: string): void {
+  if (condition === true) throw new Refusal(reason);
+}
+
+/** Whether readers get the same bytes and header fields. */
+export function readAlike(one: Content | undefined, other: Content | undefined): boolean {
+  return (["size", "html", "color", "md5"] as const).every((field) => one?.[field] === other?.[field]);
+}
+
+export function bucketOf(path: string): BucketName {
+  return path.split("/")[0] as BucketName;
+}
+
+export function reaches(by: Actor, path: string): boolean {
+  return by !== "folder" || path.startsWith(keyFolder);
+}
+
+export class Store {
+  now = 0;
+  #serial = 0;
+  state = {
+    /** Of all names, the newest first. */
+    entries: [] as Entry[],
+    buckets: { alpha: {}, beta: {} } as Record<BucketName, Bucket>,
+    rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {} } as Record<Folder, Rules>,
+    /** Everyone reads what begins with `prefix` in the folder. */
+    published: {} as Partial<Record<PublicFolder, { prefix: string; list: boolean } | undefined>>,
+    quota: Number.POSITIVE_INFINITY,
+  };
+
+  next(): number {
+    return ++this.#serial;
+  }
+
+  bucket(path: string): Bucket {
+    return this.state.buckets[bucketOf(path)];
+  }
+
+  history(name: Name): Entry[] {
+    return this.state.entries.filter((entry) => entry.name === name);
+  }
+
+  s3Entries(name: Name): Entry[] {
+    return this.history(name).filter(({ s3 }) => s3 !== undefined);
+  }
+
+  versions(): Version[] {
+    return this.state.entries.filter((entry) => entry.kind === "version");
+  }
+
+  current(name: Name): Version | undefined {
+    return this.versions().find((version) => version.name === name && version.endedAt === undefined);
+  }
+
+  /** The entry that a step means by `version`, in S3's list or in the history of the HTTP API. */
+  pick(api: "s3" | "http", name: Name, version: number): Entry | undefined {
+    const list = api === "s3" ? this.s3Entries(name) : this.history(name).filter(({ kind }) => kind !== "marker");
+    return list[version % list.length];
+  }
+
+  /** Where the bytes of an entry are today. */
+  follow(serial: number | undefined): Version | undefined {
+    const entry = this.state.entries.find((each) => each.serial === serial);
+    if (entry?.kind === "moved") return this.follow(entry.to);
+    return entry?.kind === "version" ? entry : undefined;
+  }
+
+  exists(bucket: BucketName): boolean {
+    const { rules, published, buckets } = this.state;
+    const isSet = (settings: object) => Object.values(settings).some((value) => value !== undefined && value !== null);
+    const isConfigured = (folder: Folder) => isSet(rules[folder]) || published[folder as PublicFolder] !== undefined;
+    return (
+      isSet(buckets[bucket]) ||
+      folders.some((folder) => bucketOf(folder) === bucket && isConfigured(folder)) ||
+      names.some((name) => bucketOf(name) === bucket && this.current(name) !== undefined)
+    );
+  }
+
+  /** The rule of the longest folder that has one. */
+  rule<K extends keyof Rules>(
+    name: Name,
+    kind: K,
+    among: readonly Folder[] = folders,
+  ): NonNullable<Rules[K]> | undefined {
+    const values = among.filter((folder) => name.startsWith(folder)).map((folder) => this.state.rules[folder][kind]);
+    return values.findLast((value) => value !== undefined && value !== null) ?? undefined;
+  }
+
+  /** In a versioned bucket its own rules are for S3's versions, and the rule above it is for the undo history. */
+  keepMs({ name, s3, isOfS3 }: Pick<Entry, "name" | "s3"> & { isOfS3?: boolean }): number {
+    if (s3 !== undefined || isOfS3 === true)
+      return dayMs * (this.rule(name, "keepVersionsDays", folders.slice(1)) ?? 36_500);
+    return dayMs * (this.rule(name, "keepVersionsDays", this.bucket(name).versioned ? [""] : folders) ?? 0);
+  }
+
+  keepsUndo(name: Name): boolean {
+    return this.keepMs({ name, s3: undefined }) > 0;
+  }
+
+  isLocked({ hold, retention }: Content, bypass = false): boolean {
+    if (hold === true) return true;
+    return retention !== undefined && retention.until > this.now && !(bypass && retention.mode === "GOVERNANCE");
+  }
+
+  hasAclsOn(path: string): boolean {
+    const { epoch, ownership } = this.bucket(path);
+    return epoch !== undefined && ownership !== "BucketOwnerEnforced";
+  }
+
+  hasPublicAcl({ name, publicIn }: Version): boolean {
+    return this.hasAclsOn(name) && publicIn === this.bucket(name).epoch;
+  }
+
+  /** Whether everyone reads the file under the public name of `folder`. */
+  shows(folder: PublicFolder, name: Name): boolean {
+    const file = this.current(name);
+    return (
+      file !== undefined &&
+      (this.isPublished(folder, name) || (folder === `${bucketOf(name)}/` && this.hasPublicAcl(file)))
+    );
+  }
+
+  isPublished(folder: PublicFolder, name: Name): boolean {
+    const publication = this.state.published[folder];
+    return publication !== undefined && name.startsWith(folder + publication.prefix);
+  }
+
+  usedBytes(withUndo: boolean): number {
+    return this.versions().reduce((sum, { size, s3 }) => sum + (withUndo || s3 !== undefined ? size : 0), 0);
+  }
+
+  destroy(entry: Entry): void {
+    this.state.entries = this.state.entries.filter((each) => each !== entry);
+  }
+
+  /** A count that nobody asked for does not outlast the rules that gave it. */
+  countAfterMove({ name, asked, replicas }: Version, to: Name): Count {
+    const isSame = this.rule(name, "replicas") === this.rule(to, "replicas") && this.rule(name, "later") === undefined;
+    return { asked, replicas: isSame ? replicas : defaultReplicas };
+  }
+
+  /** For a deposit that asks for none. A later count ends with it. */
+  #usualCount(name: Name, before: Count | undefined): number {
+    const kept = this.rule(name, "later") === undefined ? before?.replicas : undefined;
+    return this.rule(name, "replicas") ?? kept ?? defaultReplicas;
+  }
+
+  /** A new version. `spares`: it must destroy no bytes. Unless a rule gives a count, it keeps that of `counted`. */
+  arrive(name: Name, content: Content, spares = false, counted: Count | undefined = this.current(name)): Version {
+    const { size, html, color, tag, md5, publicIn, hold } = content;
+    const { now } = this;
+    const { retain } = this.bucket(name);
+    const asked = content.asked ?? counted?.asked;
+    const replicas = asked ?? this.#usualCount(name, counted);
+    const retention = content.retention ?? (retain && { mode: retain.mode, until: now + retain.days * dayMs });
+    const fields = { size, html, color, tag, md5, publicIn, hold, asked, replicas, retention };
+    const version: Version = {
+      kind: "version",
+      ...this.#succeed(name, "replaced", spares),
+      ...fields,
+      modifiedAt: now,
+      depositedAt: now,
+    };
+    this.state.entries.unshift(version);
+    return version;
+  }
+
+  /** A deletion without a version id. */
+  remove(name: Name, spares = false): void {
+    const marker = this.#succeed(name, "deleted", spares);
+    if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, endedAt: this.now });
+  }
+
+  /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
+  depart(version: Version): { to: number } {
+    const { serial, name, since, number, endedAt = this.now } = version;
+    const isOfS3 = this.bucket(name).status === "Enabled";
+    const moved = { kind: "moved" as const, serial, name, since, number, endedAt, s3: undefined, isOfS3, to: 0 };
+    this.state.entries = this.state.entries.map((entry) => (entry === version ? moved : entry));
+    return moved;
+  }
+
+  /** Ends the current version for a new entry. Unless versioning is enabled, that one replaces the `null` entry. */
+  #succeed(name: Name, how: "replaced" | "deleted", spares: boolean): EntryBase {
+    const { status, versioned } = this.bucket(name);
+    const before = this.current(name);
+    if (before !== undefined) Object.assign(before, { endedAt: this.now, ended: how });
+    const s3 = status === "Enabled" ? "id" : "null";
+    const replaced = s3 === "null" ? this.history(name).find((entry) => entry.s3 === "null") : undefined;
+    if (replaced?.kind === "marker") this.destroy(replaced);
+    else if (replaced !== undefined) {
+      if (this.keepsUndo(name)) replaced.s3 = undefined;
+      else if (spares && versioned) Object.assign(replaced, { s3: "id", id: undefined });
+      else this.destroy(replaced);
+    }
+    return { serial: this.next(), name, since: this.now, s3 };
+  }
+
+  /** What the leader does by itself. Versions that ended at the same time may be evicted in any order: `isKept` tells which were. */
+  maintain(isKept: (version: Version) => boolean): void {
+    for (const name of names) this.#applyRules(name);
+    for (const entry of this.state.entries.toReversed()) {
+      if (entry.endedAt === undefined || entry.endedAt + this.keepMs(entry) > this.now) continue;
+      if (entry.kind === "version" && this.isLocked(entry)) continue;
+      if (entry.kind !== "marker" || this.s3Entries(entry.name).at(-1) === entry) this.destroy(entry);
+    }
+    const undo = this.versions().filter(({ s3 }) => s3 === undefined);
+    undo.sort((a, b) => Number(a.endedAt) - Number(b.endedAt) || +isKept(a) - +isKept(b) || a.size - b.size);
+    for (const version of undo) if (this.usedBytes(true) > this.state.quota) this.destroy(version);
+  }
+
+  #applyRules(name: Name): void {
+    const file = this.current(name);
+    if (file === undefined) return;
+    const isOlder = (days: number) => Math.ceil(file.depositedAt / dayMs + days) * dayMs <= this.now;
+    const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
+    if (days > 0 && isOlder(days)) return this.remove(name);
+    const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
+    if (wanted === undefined || file.asked !== undefined) return;
+    if (wanted > file.replicas || !this.isLocked(file)) file.replicas = wanted;
+  }
+}
