@@ -14,11 +14,13 @@ const decoder = new TextDecoder();
 /** The pax records of one entry, or the global ones. Records without a meaning here, such as extended attributes, are skipped. */
 export class PaxRecords {
   readonly #values: Map<string, TarText>;
+  readonly #isGlobal: boolean;
   #sizeBytes: number;
   #isSparse: boolean;
 
   constructor(inherited?: PaxRecords) {
     this.#values = new Map(inherited === undefined ? [] : inherited.#values);
+    this.#isGlobal = inherited === undefined;
     this.#sizeBytes = inherited === undefined ? 0 : inherited.#sizeBytes;
     this.#isSparse = inherited !== undefined && inherited.#isSparse;
   }
@@ -38,9 +40,11 @@ export class PaxRecords {
 
   /** @throws {TarError} past the limits */
   set(keyword: string, value: Uint8Array): void {
-    this.#sizeBytes += keyword.length + value.length;
+    // An entry's own name is never copied. If it is too long, only that file is refused.
+    const isOwnName = !this.#isGlobal && (keyword === "path" || keyword === "GNU.sparse.name");
+    if (!isOwnName) this.#sizeBytes += keyword.length + value.length;
     if (this.#sizeBytes > maxRecordsBytes || this.#values.size >= maxRecords)
-      throw new TarError(`the name and metadata of an entry exceed 16 KiB or ${maxRecords} pax records`);
+      throw new TarError(`the global records and the metadata of an entry exceed 16 KiB or ${maxRecords} pax records`);
     this.#values.set(keyword, textOf(value));
   }
 

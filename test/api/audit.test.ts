@@ -284,7 +284,7 @@ test("Audit log: a change is written when it is applied, and one whose outcome i
 
 test("Audit log: refused entries of an archive with huge names push out no other line", async (t) => {
   const { http, client, changes } = await audited(t);
-  const names = [...Array(18).fill("n".repeat(16_000)), "last"];
+  const names = [...Array(18).fill("n".repeat(1_000_000)), "last"];
   const heads = names.map((name) => tarHead({ name, sizeBytes: 0, modifiedMs: 0, mode: 0o644, records: new Map() }));
   const post = http.post("/v1/archive").set({ Authorization: client.basic, "Content-Type": "application/x-tar" });
   await post.send(Buffer.concat([...heads, tarEnd]));
