@@ -352,6 +352,17 @@ describe("GET /v1/archive", () => {
     assert.equal((await choose("a.txt", "missing")).status, 404);
   });
 
+  test("a lone surrogate in the folder is replaced in the archive's file name", async () => {
+    await send(archiveOf({ "a.txt": "one" }));
+    const answer = await ask("/v1/archive/selection", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ names: [`${folder}a.txt`], folder: "a\ud800b/" }),
+    });
+    await answer.arrayBuffer();
+    assert.match(answer.headers.get("content-disposition") ?? "", /a%EF%BF%BDb\.tar/);
+  });
+
   for (const format of ["tar", "zip"])
     test(`gives no name in a ${format} that would lie outside the folder where it is unpacked`, async () => {
       for (const [beginning, name] of [

@@ -31,7 +31,7 @@ export function archiveOutRoutes(options: ApiOptions, metrics: HttpMetrics, long
   ) => {
     const headers = {
       "Content-Type": mediaTypes[format],
-      "Content-Disposition": contentDisposition(`${title || "files"}.${format}`),
+      "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
     };
     const writer = format === "zip" ? new ZipWriter() : new TarWriter();
     await new ArchiveSender(options, exchange, grant, { ...answer, writer, headers }).send(metrics);
