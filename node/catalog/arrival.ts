@@ -127,6 +127,12 @@ export function countOnArrival(
   return { replicas: defaultCount(usual, members), hasUsualCount: true };
 }
 
+/** Whether a moved file keeps its count. One that nobody asked for may come from `later`, and the file's age starts again. */
+export function keepsCountOnMove(source: FileRecord, from: Rules, to: Rules): boolean {
+  if (source.hasUsualCount !== true) return true;
+  return from.replicas === to.replicas && from.later === undefined && to.later === undefined;
+}
+
 /** What arrives, as far as its command decides it. `attributes.isPublic` means that it shall be public here. */
 export type Content = StandingTerms & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
 

@@ -1,6 +1,14 @@
 /** Edits, moves and restores, from level 4 on. */
 import type { LogIndex, NodeId, ReplicaCount } from "../base/ids.ts";
-import { type Arrival, arrivalAt, arrive, countOnArrival, refuseArrival, refuseLoss } from "./arrival.ts";
+import {
+  type Arrival,
+  arrivalAt,
+  arrive,
+  countOnArrival,
+  keepsCountOnMove,
+  refuseArrival,
+  refuseLoss,
+} from "./arrival.ts";
 import { type FileAttributes, withAttributes } from "./attributes.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { refuseDestruction, refuseWeakening } from "./destruction.ts";
@@ -125,10 +133,9 @@ function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Re
   };
 }
 
-/** A count that nobody asked for becomes that of the new folder, if the two folders differ in it. */
 function countAfterMove(draft: Draft, arrival: Arrival, source: FileRecord, { defaultReplicas }: Relocation) {
   const from = rulesOfClient(draft, arrival.client, nameBefore(source.name) ?? source.name);
-  if (source.hasUsualCount !== true || from.replicas === arrival.rules.replicas) return countOf(source);
+  if (keepsCountOnMove(source, from, arrival.rules)) return countOf(source);
   return countOnArrival(arrival, undefined, defaultReplicas ?? source.replicas, draft.group.members);
 }
 

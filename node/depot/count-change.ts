@@ -1,5 +1,5 @@
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
-import { countOnArrival } from "../catalog/arrival.ts";
+import { countOnArrival, keepsCountOnMove } from "../catalog/arrival.ts";
 import { rulesOfClient } from "../catalog/folders/lookup.ts";
 import { hasStoredModel } from "../catalog/level.ts";
 import type { FileName } from "../catalog/names.ts";
@@ -33,10 +33,10 @@ export function countAfterMove(
   newName: FileName | undefined,
 ): ReplicaCount | undefined {
   const { catalog } = replication;
-  if (newName === undefined || record.hasUsualCount !== true || !hasStoredModel(readLevel(catalog))) return undefined;
+  if (newName === undefined || !hasStoredModel(readLevel(catalog))) return undefined;
   const client = readClient(catalog, record.clientId);
   const rules = rulesOfClient(catalog, client, newName);
-  if (rules.replicas === rulesOfClient(catalog, client, record.name).replicas) return undefined;
+  if (keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules)) return undefined;
   const usual = parseReplicaCount(defaultReplicas) ?? record.replicas;
   return countOnArrival({ rules }, undefined, usual, replication.members()).replicas;
 }

@@ -47,6 +47,16 @@ test("Arrival: a moved file gets the count of its new folder, unless its count w
   checkCatalog(catalog);
 });
 
+test("Arrival: a move restarts the age, so a count that `later` had lowered is raised again", () => {
+  const catalog = setRules(new TestCatalog(), "cold/", { later: { afterMs: 1, replicas: count(1) } });
+  put(catalog, "cold/a", "x", 1, { at: 0 });
+  catalog.apply(edit({ name: "cold/a", replicas: count(1), isByRule: true, at: 9000 }));
+  assert.equal(catalog.file("cold/a")?.replicas, 1);
+  catalog.apply(move("cold/a", "cold/b", { at: 9001 }));
+  assert.equal(catalog.file("cold/b")?.replicas, 2);
+  checkCatalog(catalog);
+});
+
 test("Arrival: versions of S3 count for the quota, so moving, locking and deleting frees none of it", () => {
   const catalog = vault(withQuota(10));
   put(catalog, "a", "123456", 1);
