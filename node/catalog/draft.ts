@@ -3,15 +3,14 @@ import { invariant } from "../base/invariant.ts";
 import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
 import { encodeFields } from "./fields.ts";
 import { originOf } from "./file-changes.ts";
+import { endingKey, formerNullKey } from "./history/keys.ts";
 import { presentNodes } from "./holders.ts";
 import {
   accessKeyKey,
   blobKey,
   clientKey,
-  endingKey,
   fileKey,
   formerClientKey,
-  formerNullKey,
   lastReportKey,
   levelKey,
   membersKey,

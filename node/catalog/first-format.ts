@@ -11,17 +11,8 @@
  */
 import { DepositoError } from "../base/errors.ts";
 import { DigestAccumulator } from "./digest.ts";
-import {
-  blobKey,
-  blobKeyIn,
-  clientIdAt,
-  fileNameAt,
-  isFileKey,
-  isMetaKey,
-  isTaskKey,
-  type KeyRange,
-  rangesWithTasksOf,
-} from "./keys.ts";
+import { clientIdAt, fileNameAt, type KeyRange } from "./key-space.ts";
+import { blobKey, blobKeyIn, isFileKey, isMetaKey, isTaskKey, rangesWithTasksOf } from "./keys.ts";
 import { type CatalogMeta, metaWrite, presentFormat, readMeta } from "./meta.ts";
 import { encodeBlob, isPresentMark, saysPresent } from "./row-codec.ts";
 import { RowCursor } from "./row-cursor.ts";

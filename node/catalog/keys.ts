@@ -1,89 +1,23 @@
-/**
- * The whole key space of the catalog. Keys sort by bytes, so each table is one range, in the order drawn here.
- *
- *   key                                 value                          one row for
- *   10                                  members                        the group
- *   14                                  level                          the group, from level 2 on
- *   16                                  nothing                        a migration to level 4 that is not finished
- *   18 node:ASCII                       life, position               a node's last report about its own replicas
- *   20 clientId:16                      secret hash, label, counters   a client
- *   22 keyId:16                         client, secret hash, rights    a further key of a client
- *   24 clientId:16 mark:8               keyId                          the same, by its secret's mark
- *   26 clientId:16                      when                           a client or key that was removed: its id is never given again
- *   28 clientId:16                      folders and their rules        a client that has such, up to level 3
- *   2A clientId:16                      folders, public names …    a client that publishes folders, likewise
- *   2C public name:ASCII                clientId                   a public name
- *   2D clientId:16 prefix:UTF-8         rules, publication, settings   a folder
- *   2E clientId:16 bucket:UTF-8         prefixes                       a bucket with such folders
- *   30 clientId:16 name:UTF-8           blob, count, version, holders  a file
- *   32 clientId:16 name:UTF-8           version                    a name with a former version that S3 calls `null`
- *   33 clientId:16 name:UTF-8           two positions                  a name with delete markers of S3
- *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent entry of a history
- *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
- *   40 node:ASCII 00 blobId:16          facts of the blob, task        a replica that its node is to make or to delete
- *   44 blobId:16                        facts, file, present holders   a blob that a file has
- *   50 part of commandId:2              index, id, …                   recent commands whose ids share it
- *   58 index:4                          index, outcome                 an entry whose answer is kept, of those that share its last bits
- *   F0                                  applied, digest, totals …      the catalog itself; last, and not in the digest
- *
- * The only functions that build or take apart keys are here.
- */
+/** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. */
 import { isUtf8 } from "node:buffer";
-import { DepositoError } from "../base/errors.ts";
+import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../base/ids.ts";
 import {
-  type BlobId,
-  type ClientId,
-  type CommandId,
-  type LogIndex,
-  type NodeId,
-  parseNodeId,
-  type Version,
-} from "../base/ids.ts";
+  asBuffer,
+  clientIdAt,
+  damagedKey,
+  fileNameAt,
+  type KeyRange,
+  prefixRange,
+  table,
+  textKey,
+  uuidKey,
+} from "./key-space.ts";
 import { commandWindowEntries } from "./limits.ts";
 import { type FileName, hiddenMark, parseStoredName } from "./names.ts";
 import type { PublicName } from "./publications.ts";
 import type { SecretMark } from "./secret-mark.ts";
-import type { WallMs } from "./types.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "./uuid-bytes.ts";
 
-/** The rows with `from` ≤ key < `before`. */
-export interface KeyRange {
-  readonly from: Uint8Array;
-  readonly before: Uint8Array;
-}
-
-const table = {
-  members: 0x10,
-  level: 0x14,
-  migration: 0x16,
-  lastReport: 0x18,
-  client: 0x20,
-  accessKey: 0x22,
-  provingKey: 0x24,
-  formerClient: 0x26,
-  rules: 0x28,
-  publications: 0x2a,
-  publicName: 0x2c,
-  folder: 0x2d,
-  folderIndex: 0x2e,
-  file: 0x30,
-  formerNull: 0x32,
-  markers: 0x33,
-  ending: 0x34,
-  event: 0x36,
-  task: 0x40,
-  blob: 0x44,
-  command: 0x50,
-  answer: 0x58,
-  meta: 0xf0,
-};
-/** Where the two parts begin in the key of a file. */
-export const clientIdAt = 1;
-export const fileNameAt = clientIdAt + uuidSizeBytes;
-/** A position has 53 bits, so the first of its eight bytes is the NUL that ends the name. The kind follows. */
-const eventEndBytes = 9;
-/** Enough for 8,900 years. */
-const endedAtBytes = 6;
 /** The number of rows for the recent commands, some eight in each: few enough to stay in memory. */
 export const commandRows = 8192;
 
@@ -137,14 +71,6 @@ export function fileKeyIn(clientId: Buffer, name: FileName): Uint8Array {
   return key;
 }
 
-export function formerNullKey(clientId: ClientId, name: FileName): Uint8Array {
-  return textKey(table.formerNull, clientId, name);
-}
-
-export function markersKey(clientId: ClientId, name: FileName): Uint8Array {
-  return textKey(table.markers, clientId, name);
-}
-
 export function folderKey(clientId: ClientId, prefix: string): Uint8Array {
   return textKey(table.folder, clientId, prefix);
 }
@@ -167,44 +93,6 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
 /** The prefix in a key of `folderRange` or `folderIndexRange`. */
 export function textAfterClient(key: Uint8Array): string {
   return asBuffer(key).toString("utf8", fileNameAt);
-}
-
-/** The position is counted down, so that the newest entry of a name comes first. */
-export function eventKey(clientId: ClientId, name: FileName, position: Version, kind: number): Uint8Array {
-  const end = Buffer.allocUnsafe(eventEndBytes);
-  end.writeBigUInt64BE(BigInt(Number.MAX_SAFE_INTEGER - position));
-  end[eventEndBytes - 1] = kind;
-  return Buffer.concat([textKey(table.event, clientId, name), end]);
-}
-
-/** @throws {DepositoError} `catalog-damaged` */
-export function parseEventKey(key: Uint8Array): {
-  readonly clientId: ClientId;
-  readonly name: FileName;
-  readonly position: Version;
-  readonly kind: number;
-} {
-  const bytes = asBuffer(key);
-  const endAt = bytes.length - eventEndBytes;
-  if (bytes[0] !== table.event || endAt <= fileNameAt || bytes[endAt] !== 0) throw damagedKey(bytes);
-  const position = (Number.MAX_SAFE_INTEGER - Number(bytes.readBigUInt64BE(endAt))) as Version;
-  const name = bytes.toString("utf8", fileNameAt, endAt) as FileName;
-  return { clientId: uuidText(bytes, clientIdAt) as ClientId, name, position, kind: bytes.readUInt8(bytes.length - 1) };
-}
-
-/** The delete markers and moves of the names that begin with `prefix`; with a NUL at its end, of that name alone. */
-export function eventRange(clientId: ClientId, prefix: string): KeyRange {
-  return prefixRange(textKey(table.event, clientId, prefix));
-}
-
-/** Those of a client are in the order of their time. */
-export function endingKey(clientId: ClientId, endedAt: WallMs, blobId: BlobId): Uint8Array {
-  const key = Buffer.allocUnsafe(fileNameAt + endedAtBytes + uuidSizeBytes);
-  key[0] = table.ending;
-  writeUuid(key, clientIdAt, clientId);
-  key.writeUIntBE(endedAt, fileNameAt, endedAtBytes);
-  writeUuid(key, fileNameAt + endedAtBytes, blobId);
-  return key;
 }
 
 export function taskKey(node: NodeId, blobId: BlobId): Uint8Array {
@@ -318,29 +206,6 @@ export function parseBlobKey(key: Uint8Array): BlobId {
   return uuidText(bytes, 1) as BlobId;
 }
 
-/** The client and blob of a key of the table of endings. @throws {DepositoError} `catalog-damaged` */
-export function parseEndingKey(key: Uint8Array): {
-  readonly clientId: ClientId;
-  readonly endedAt: WallMs;
-  readonly blobId: BlobId;
-} {
-  const bytes = asBuffer(key);
-  const blobAt = fileNameAt + endedAtBytes;
-  const isKey = bytes[0] === table.ending && bytes.length === blobAt + uuidSizeBytes;
-  if (!isKey || !isUuidV4(bytes, clientIdAt) || !isUuidV4(bytes, blobAt)) throw damagedKey(bytes);
-  const endedAt = bytes.readUIntBE(fileNameAt, endedAtBytes);
-  return { clientId: uuidText(bytes, clientIdAt) as ClientId, endedAt, blobId: uuidText(bytes, blobAt) as BlobId };
-}
-
-/** The endings of a client's files, the oldest first; or those of all clients that come after it. */
-export function endingRange(clientId: ClientId): KeyRange {
-  return prefixRange(uuidKey(table.ending, clientId));
-}
-export function endingsAfter(clientId: ClientId | undefined): KeyRange {
-  const whole = prefixRange(Buffer.of(table.ending));
-  return clientId === undefined ? whole : { ...whole, from: endingRange(clientId).before };
-}
-
 /** All clients after `after`, or all. */
 export function clientRange(after: ClientId | undefined): KeyRange {
   const whole = prefixRange(Buffer.of(table.client));
@@ -417,23 +282,8 @@ export function keyText(key: Uint8Array): string {
   return asBuffer(key).toString("latin1");
 }
 
-function uuidKey(tableByte: number, uuid: string): Buffer {
-  const key = Buffer.allocUnsafe(1 + uuidSizeBytes);
-  key[0] = tableByte;
-  writeUuid(key, 1, uuid);
-  return key;
-}
-
 function fileKeyOf(clientId: ClientId, name: string): Buffer {
   return textKey(table.file, clientId, name);
-}
-
-function textKey(tableByte: number, clientId: ClientId, name: string): Buffer {
-  const key = Buffer.allocUnsafe(fileNameAt + Buffer.byteLength(name, "utf8"));
-  key[0] = tableByte;
-  writeUuid(key, 1, clientId);
-  key.write(name, fileNameAt, "utf8");
-  return key;
 }
 
 /** Node ids never contain 00, so no node's rows lie between another's. */
@@ -453,24 +303,7 @@ function rangeBetween(
   };
 }
 
-/** All keys that begin with `prefix`. */
-function prefixRange(prefix: Buffer): KeyRange {
-  const before = Buffer.from(prefix);
-  let last = before.length - 1;
-  while (before[last] === 0xff) last--;
-  before[last] = (before[last] ?? 0) + 1;
-  return { from: prefix, before: before.subarray(0, last + 1) };
-}
-
 /** The first key after `key`. */
 export function keyAfter(key: Uint8Array): Buffer {
   return Buffer.concat([key, Buffer.of(0)]);
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-function damagedKey(key: Buffer, cause?: unknown): DepositoError {
-  return new DepositoError("catalog-damaged", `no key of the catalog: ${key.toString("hex")}`, { cause });
 }

@@ -7,7 +7,8 @@ import {
   fileAttributes,
   recordAttributes,
 } from "./attributes.ts";
-import { fileKey, fileNameAt, parseNameIn } from "./keys.ts";
+import { fileNameAt } from "./key-space.ts";
+import { fileKey, parseNameIn } from "./keys.ts";
 import type { FileName } from "./names.ts";
 import { decodeFile, encodeFile, fileExtras } from "./row-codec.ts";
 import { isTruth, RowCursor, type Stretch } from "./row-cursor.ts";

@@ -1,10 +1,10 @@
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, ClientId, NodeId } from "../base/ids.ts";
+import { formerNullKey } from "./history/keys.ts";
 import {
   blobKey,
   clientKey,
   fileKey,
-  formerNullKey,
   lastReportKey,
   levelKey,
   membersKey,

@@ -1,6 +1,7 @@
 import type { ClientId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
-import { clientFilesKey, fileKey, fileNameAt, keyText, parseFileKey } from "../catalog/keys.ts";
+import { fileNameAt } from "../catalog/key-space.ts";
+import { clientFilesKey, fileKey, keyText, parseFileKey } from "../catalog/keys.ts";
 import type { FileName } from "../catalog/names.ts";
 import type { ChangedRow } from "../catalog/overlay.ts";
 import { fileOfRow } from "../catalog/tables.ts";

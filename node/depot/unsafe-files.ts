@@ -5,16 +5,8 @@
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, NodeId } from "../base/ids.ts";
 import { inPieces, type Pace } from "../base/spare-time.ts";
-import {
-  blobRange,
-  everyFile,
-  fileKey,
-  fileRange,
-  type KeyRange,
-  keyAfter,
-  parseBlobKey,
-  parseFileKey,
-} from "../catalog/keys.ts";
+import type { KeyRange } from "../catalog/key-space.ts";
+import { blobRange, everyFile, fileKey, fileRange, keyAfter, parseBlobKey, parseFileKey } from "../catalog/keys.ts";
 import { blobOfRow, fileOfRow, readFile } from "../catalog/tables.ts";
 import type { CatalogReader } from "../catalog/types.ts";
 import { type Nodes, remedyForCount } from "../upkeep/file-state.ts";

@@ -1,6 +1,6 @@
 import type { Logger } from "../base/logger.ts";
 import { FormatChange, isOfFirstFormat } from "../catalog/first-format.ts";
-import type { KeyRange } from "../catalog/keys.ts";
+import type { KeyRange } from "../catalog/key-space.ts";
 import { keyAfter } from "../catalog/keys.ts";
 import { readMeta } from "../catalog/meta.ts";
 import type { Row } from "../catalog/tables.ts";

@@ -264,6 +264,7 @@ const anyRules = {
   hasLocks: fc.constant(true as const),
   retention: record({ mode: anyMode, forMs: anyWhole }),
   endUploadsMs: anyWhole,
+  expiresLoneMarkers: fc.constant(true as const),
   lifecycle: anyText,
 };
 

@@ -1,25 +1,23 @@
 /** What must be true of every catalog, recomputed from its rows alone. */
 import assert from "node:assert/strict";
 import type { ClientId } from "../../node/base/ids.ts";
-import { decodeKeyId } from "../../node/catalog/access-keys.ts";
 import { isRecentCommand } from "../../node/catalog/apply.ts";
 import { DigestAccumulator, digestHex } from "../../node/catalog/digest.ts";
 import { bucketOf, decodeFolder, type Folder } from "../../node/catalog/folders/folder.ts";
 import { readPrefixes } from "../../node/catalog/folders/lookup.ts";
 import { eventOfRow, type HistoryEvent, isS3Version, readMarkerPositions } from "../../node/catalog/history/entries.ts";
+import { endingsAfter, parseEndingKey } from "../../node/catalog/history/keys.ts";
 import {
   blobRange,
   clientRange,
-  endingsAfter,
   everyFile,
   folderRange,
-  parseEndingKey,
   parseFileKey,
   textAfterClient,
 } from "../../node/catalog/keys.ts";
 import { placementMembers } from "../../node/catalog/members.ts";
 import { formerName, nameBefore } from "../../node/catalog/names.ts";
-import { readPublications } from "../../node/catalog/publications.ts";
+import { type PublicName, readPublications, readPublicName } from "../../node/catalog/publications.ts";
 import { isMigrated } from "../../node/catalog/released/migrate.ts";
 import { decodeFormerNull } from "../../node/catalog/row-codec.ts";
 import { blobOfRow, clientOfRow, fileOfRow, readMembers, taskOfRow } from "../../node/catalog/tables.ts";
@@ -163,7 +161,9 @@ function checkPublications(catalog: TestCatalog): void {
     ].map(({ name }) => `${name} ${clientId}`),
   );
   const names = catalog.range({ from: Buffer.of(0x2c), before: Buffer.of(0x2d) });
-  const named = names.map(({ key, value }) => `${Buffer.from(key).toString("latin1", 1)} ${decodeKeyId(value)}`);
+  const named = names
+    .map(({ key }) => Buffer.from(key).toString("latin1", 1) as PublicName)
+    .map((name) => `${name} ${readPublicName(catalog, name)?.clientId}`);
   assert.deepEqual(named, owners.toSorted());
 }
 

@@ -19,7 +19,8 @@ import { type AppliedEntries, applyEntries, type CatalogMeta, foundingWrites } f
 import { encodeProposal } from "../../node/catalog/codec.ts";
 import { decide, type SingleCommand } from "../../node/catalog/decide.ts";
 import { Draft } from "../../node/catalog/draft.ts";
-import { type KeyRange, keyText } from "../../node/catalog/keys.ts";
+import type { KeyRange } from "../../node/catalog/key-space.ts";
+import { keyText } from "../../node/catalog/keys.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { type Row, readClient, readFile, readReplica } from "../../node/catalog/tables.ts";

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../node/base/errors.ts";
 import { type BlobId, type ClientId, type NodeId } from "../../node/base/ids.ts";
+import type { KeyRange } from "../../node/catalog/key-space.ts";
 import {
   afterFilePrefix,
   blobKey,
@@ -13,7 +14,6 @@ import {
   everyRow,
   fileKey,
   fileRange,
-  type KeyRange,
   membersKey,
   metaKey,
   parseBlobKey,

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { originOf } from "../../node/catalog/file-changes.ts";
-import { endingRange, fileRange } from "../../node/catalog/keys.ts";
+import { endingRange } from "../../node/catalog/history/keys.ts";
+import { fileRange } from "../../node/catalog/keys.ts";
 import { formerName, formerNames, formerNamesOf, nameBefore, parseFileName } from "../../node/catalog/names.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
-import { endingRange } from "../../node/catalog/keys.ts";
+import { endingRange } from "../../node/catalog/history/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
 import { readClient } from "../../node/catalog/tables.ts";

@@ -13,7 +13,6 @@
 import { hash } from "node:crypto";
 import { type BlobId, type ClientId, type Version, version } from "../../base/ids.ts";
 import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, optionalOf, wholeOf } from "../fields.ts";
-import { eventKey, markersKey, parseEventKey } from "../keys.ts";
 import { choice, type Field, optional, rowOf, same, whole } from "../layouts.ts";
 import type { FileName } from "../names.ts";
 import { fileNameOf } from "../row-codec.ts";
@@ -21,6 +20,7 @@ import type { FileRules } from "../rules.ts";
 import type { Row } from "../tables.ts";
 import type { CatalogView, FileRecord, WallMs } from "../types.ts";
 import { uuidFrom, uuidToBytes } from "../uuid-bytes.ts";
+import { eventKey, markersKey, parseEventKey } from "./keys.ts";
 
 /** In the order of their keys: at one position a marker is the newest. The place here is also the number in commands. */
 export const entryTypes = ["marker", "moved", "version"] as const;

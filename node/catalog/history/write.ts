@@ -4,7 +4,6 @@ import type { Draft } from "../draft.ts";
 import { encodeFields } from "../fields.ts";
 import { originOf } from "../file-changes.ts";
 import { countPresent } from "../holders.ts";
-import { endingKey, markersKey } from "../keys.ts";
 import { type CommandTime, expiryTime, isLocked } from "../locks.ts";
 import { type FileName, formerName, nameBefore } from "../names.ts";
 import type { FileRules } from "../rules.ts";
@@ -23,6 +22,7 @@ import {
   readEvent,
   readMarkerPositions,
 } from "./entries.ts";
+import { endingKey, markersKey } from "./keys.ts";
 
 /** A change of one name. */
 export interface NameChange {

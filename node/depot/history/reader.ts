@@ -9,8 +9,10 @@ import {
   isS3Version,
   keyOfEvent,
 } from "../../catalog/history/entries.ts";
+import { eventRange } from "../../catalog/history/keys.ts";
 import { entryOf } from "../../catalog/history/read-entry.ts";
-import { eventRange, fileKey, fileRange, type KeyRange, keyAfter, rangeFrom } from "../../catalog/keys.ts";
+import type { KeyRange } from "../../catalog/key-space.ts";
+import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
 import { type FileName, formerName, formerNames } from "../../catalog/names.ts";
 import { impliedMarker } from "../../catalog/released/migrate.ts";

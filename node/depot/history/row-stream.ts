@@ -1,5 +1,6 @@
 import type { Turns } from "../../base/turns.ts";
-import { type KeyRange, keyAfter } from "../../catalog/keys.ts";
+import type { KeyRange } from "../../catalog/key-space.ts";
+import { keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { CatalogReader } from "../../catalog/types.ts";
 

@@ -1,5 +1,5 @@
 import type { Pace } from "../../base/spare-time.ts";
-import type { KeyRange } from "../../catalog/keys.ts";
+import type { KeyRange } from "../../catalog/key-space.ts";
 import { keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { Replication } from "../../consensus/types.ts";

@@ -1,7 +1,9 @@
 /** When a delete marker of S3 hides nothing. Only then may it expire: otherwise what it deleted would come back. */
 import type { BlobId } from "../../base/ids.ts";
 import { eventOfRow, isS3Version, keyOfEvent, type Marker } from "../../catalog/history/entries.ts";
-import { eventRange, fileKey, fileRange, type KeyRange, keyAfter, rangeFrom } from "../../catalog/keys.ts";
+import { eventRange } from "../../catalog/history/keys.ts";
+import type { KeyRange } from "../../catalog/key-space.ts";
+import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
 import { formerName, formerNames } from "../../catalog/names.ts";
 import { type Row, readFile } from "../../catalog/tables.ts";

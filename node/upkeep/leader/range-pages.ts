@@ -1,4 +1,5 @@
-import { type KeyRange, keyAfter } from "../../catalog/keys.ts";
+import type { KeyRange } from "../../catalog/key-space.ts";
+import { keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { Replication } from "../../consensus/types.ts";
 
