@@ -50,7 +50,7 @@ export class Model extends Store {
     try {
       this.#authorize(step, by);
       this.#change(step, by, answer);
-      if (by === "adder") this.#refuseChange(before.entries);
+      if (by === "adder" && "name" in step) this.#refuseChange(before.entries);
       refuseIf(this.usedBytes(by !== "owner") > Math.max(usedBytes, this.state.quota), "quota");
       const erases = step.verb.startsWith("purge") || (step.verb === "s3Delete" && step.version !== undefined);
       // What is deleted for good is erased from the past too, so the snapshots do not describe that any more.
@@ -71,11 +71,13 @@ export class Model extends Store {
         ? this.exists(step.bucket)
         : ["revertFile", "s3Delete"].includes(step.verb) && "name" in step && !reaches(by, step.name);
     refuseIf(isIdle, "idle");
+    if (step.verb === "policy")
+      refuseIf((step.prefix ?? this.state.published[`${step.bucket}/`]) === undefined, "idle");
+    if (step.verb === "createBucket" && by === "adder") return;
     const isOfFiles = "name" in step || step.verb === "revertFolder" || step.verb === "purgeFolder";
     refuseIf(by === "anonymous" || !isOfFiles, "rights");
     // Programs ask for a public ACL also where a policy makes the object public already. Such a key sets none.
-    if ("public" in step && step.public)
-      refuseIf(step.verb === "acl" || !this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
+    if ("public" in step && step.public) refuseIf(!this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
     refuseIf(("name" in step && !reaches(by, step.name)) || ("to" in step && !reaches(by, step.to)), "rights");
     if (by !== "adder") return;
     refuseIf(
@@ -128,8 +130,7 @@ export class Model extends Store {
         this.#addressed(step).tag = step.tag;
         return;
       case "acl":
-        this.#addressed(step).publicIn = step.public && this.#epoch(step.name, by);
-        return;
+        return this.#setAcl(this.#addressed(step), step.public, by);
       case "retain": {
         refuseIf(!this.bucket(step.name).lock, "no object lock");
         const [version, until] = [this.#addressed(step), this.now + step.days * dayMs];
@@ -176,7 +177,7 @@ export class Model extends Store {
         return this.#deposit(step.name, { size: step.size, html: step.html === true, asked: step.replicas }, by);
       case "copy": {
         const { size, html, color, tag, md5, asked } = this.#file(step.name);
-        return this.#deposit(step.to, { size, html, color, tag, md5, asked }, by);
+        return this.#deposit(step.to, { size, html, color, tag, asked, ...(md5 && { md5 }) }, by);
       }
       case "move":
         return this.#move(this.#file(step.name), step.to);
@@ -240,6 +241,10 @@ export class Model extends Store {
     const entry = version === undefined ? this.#file(name) : this.pick("s3", name, version);
     if (entry?.kind !== "version") throw new Refusal("no such version");
     return entry;
+  }
+
+  #setAcl(version: Version, isPublic: true | undefined, by: Actor): void {
+    version.publicIn = isPublic && (this.#epoch(version.name, by) ?? version.publicIn);
   }
 
   /** For a public ACL that is being set. */

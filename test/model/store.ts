@@ -153,11 +153,11 @@ export class Store {
     return values.findLast((value) => value !== undefined && value !== null) ?? undefined;
   }
 
-  /** In a versioned bucket its own rules are for S3's versions, and the rule above it is for the undo history. */
+  /** Rules above a bucket are not for S3's versions. */
   keepMs({ name, s3, isOfS3 }: Pick<Entry, "name" | "s3"> & { isOfS3?: boolean }): number {
     if (s3 !== undefined || isOfS3 === true)
       return dayMs * (this.rule(name, "keepVersionsDays", folders.slice(1)) ?? 36_500);
-    return dayMs * (this.rule(name, "keepVersionsDays", this.bucket(name).versioned ? [""] : folders) ?? 0);
+    return dayMs * (this.rule(name, "keepVersionsDays") ?? 0);
   }
 
   keepsUndo(name: Name): boolean {
