@@ -1,4 +1,4 @@
-# npm run release -- --draft && docker build --tag deposito:0.3.0 .
+# npm run release -- --draft && docker build --tag deposito:0.4.0 .
 FROM debian:13-slim
 ARG TARGETARCH
 ADD release/deposito-*-linux-$TARGETARCH.tar.gz /opt/

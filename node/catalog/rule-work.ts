@@ -31,7 +31,7 @@ export function ruleWork(
   return file.hasUsualCount === true ? { type: "recount", replicas: wanted } : { type: "keep" };
 }
 
-/** An empty file `photos/` is the bucket itself, with its settings: it outlives what was in it. */
+/** Up to level 3 an empty file `photos/` is the bucket itself, and the migration leaves such files. They never expire. */
 function marksBucket({ name, blob }: Pick<FileRecord, "name" | "blob">): boolean {
   return blob.sizeBytes === 0 && name.indexOf("/") === name.length - 1;
 }

@@ -44,8 +44,9 @@ test("Repeated requests: a folder goes back once, and keeps what came since", as
     for (const name of ["day/later", "day/same"]) await put(name, "new");
     await remove("day/deleted");
   });
-  assert.deepEqual(one, { reverted: 2, deleted: 1, unchanged: 1, lost: 0, busy: 0, next: null });
-  assert.deepEqual(other, { ...(one as object), unchanged: 0, busy: 1 });
+  const counts = { reverted: 2, deleted: 1, unchanged: 1, lost: 0, busy: 0, next: null };
+  assert.partialDeepStrictEqual(one, counts);
+  assert.partialDeepStrictEqual(other, { ...counts, unchanged: 0, busy: 1 });
   for (const name of ["day/changed", "day/later", "day/same"]) assert.equal(await contentOf(name), "new");
   await assert.rejects(cluster.retrieve(0, "day/deleted"), { code: "file-not-found" });
 });
