@@ -24,8 +24,13 @@ export function differsAtMinio(step: Step, model: Model): boolean {
     return step.hold === true && step.retain === undefined && model.bucket(step.name).retain !== undefined;
   // It turns object lock on only when a bucket is created.
   if (step.verb === "lockBucket") return model.bucket(step.bucket).lock !== true;
+  // It keeps the delete marker `null` that is deleted by its id while versioning is enabled.
+  if (step.verb === "s3Delete" && step.version !== undefined) {
+    const entry = model.pick("s3", step.name, step.version);
+    return entry?.kind === "marker" && entry.s3 === "null" && model.bucket(step.name).status === "Enabled";
+  }
   // It adds a delete marker only to a name that has a current version.
-  return step.verb === "s3Delete" && step.version === undefined && model.current(step.name) === undefined;
+  return step.verb === "s3Delete" && model.current(step.name) === undefined;
 }
 
 /** Returns a function that gives each sequence buckets of its own. MinIO ends with the test. */
