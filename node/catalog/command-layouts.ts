@@ -270,7 +270,12 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "set-rules": {
     level: 3,
     fields: { clientId, folder: text(maxNameBytes) },
-    extras: { ...changedKinds, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, level: 3, ...mark } },
+    extras: {
+      ...changedKinds,
+      provenBy: { number: 9, ...provenBy },
+      keepsAnswer: { number: 11, level: 3, ...mark },
+      at: { number: 13, level: 4, ...at },
+    },
   },
   "set-publication": {
     level: 3,
@@ -315,7 +320,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     },
   },
   "set-bucket": { level: 4, fields: { ...bucket, change: bucketChangeField, at }, extras: ofRequest },
-  "set-bucket-rules": { level: 4, fields: { ...bucket, seen: sha256, rules: rulesField }, extras: ofRequest },
+  "set-bucket-rules": { level: 4, fields: { ...bucket, at, seen: sha256, rules: rulesField }, extras: ofRequest },
   "delete-bucket": {
     level: 4,
     fields: { ...bucket, at },

@@ -103,6 +103,8 @@ export type Command =
       readonly folder: string;
       readonly keepsAnswer?: true | undefined;
       readonly provenBy?: SecretMark | undefined;
+      /** From level 4 on; left out for a new client, which has no history that could have gaps. */
+      readonly at?: WallMs | undefined;
     } & RulesChange)
   /** Gives a client other rules, where it still has those that the door saw. */
   | {
@@ -268,7 +270,12 @@ export type Command =
     } & OfBucket)
   | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & OfBucket)
   /** Replaces the rules of all folders in a bucket, if they are still those that the proposer saw. */
-  | ({ readonly type: "set-bucket-rules"; readonly seen: Sha256; readonly rules: readonly FolderRules[] } & OfBucket)
+  | ({
+      readonly type: "set-bucket-rules";
+      readonly at: WallMs;
+      readonly seen: Sha256;
+      readonly rules: readonly FolderRules[];
+    } & OfBucket)
   /** Removes the rows of a bucket and of its folders; see `folders/decide-folders.ts` for `emptyAt`. */
   | ({ readonly type: "delete-bucket"; readonly at: WallMs; readonly emptyAt?: LogIndex | undefined } & OfBucket)
   /** A step of `released/migrate.ts`: the client's settings, these buckets' marker files, and these noncurrent versions. */

@@ -75,7 +75,7 @@ const definitions: Definitions<Rules> = {
   retention: { number: 7, level, ...rowOf<UsualRetention>({ mode: choice(retentionModes), forMs: whole }) },
   endUploadsMs: { number: 8, level, ...whole },
   lifecycle: { number: 10, level, ...same((value) => textOf(value, maxLifecycleLength)) },
-  expiresLoneMarkers: { number: 12, level: 4, ...same(markOf) }, // a command has other fields 9 and 11
+  expiresLoneMarkers: { number: 12, level: 4, ...same(markOf) }, // a command has other fields 9, 11 and 13
 };
 export const ruleKinds = new OptionalFields(definitions);
 /** As a command has them. */

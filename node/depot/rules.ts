@@ -71,7 +71,14 @@ async function replacement(options: FolderOptions, grant: Grant, bucket: string,
   const rules = change(before);
   const command = isReleased(options)
     ? withBucketRules(options, grant, bucket, rules)
-    : ({ type: "set-bucket-rules", clientId, folder: bucket, seen: markOfRules(before), rules } as const);
+    : ({
+        type: "set-bucket-rules",
+        clientId,
+        folder: bucket,
+        at: options.clock.wallMs(),
+        seen: markOfRules(before),
+        rules,
+      } as const);
   requireSmallRules(rules, before, "the bucket");
   await requireFewFolders(options.replication.catalog, clientId, "rules", rules.length - before.length);
   return command;
@@ -107,6 +114,7 @@ export async function setRules(
   const { replication } = options;
   const { clientId } = grant;
   await checkChange(options, grant, folder, change);
-  await orderSetting(replication, { type: "set-rules", clientId, folder, ...change }, asked, grant);
+  const time = isReleased(options) ? {} : { at: options.clock.wallMs() };
+  await orderSetting(replication, { type: "set-rules", clientId, folder, ...change, ...time }, asked, grant);
   return { folder, ...readFolder(replication.catalog, clientId, folder)?.rules };
 }

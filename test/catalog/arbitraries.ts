@@ -317,7 +317,13 @@ const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
     asked,
   ),
   withOptional(
-    { type: fc.constant("set-bucket-rules" as const), ...ofBucket, seen: anySha256, rules: anyFolderRules },
+    {
+      type: fc.constant("set-bucket-rules" as const),
+      ...ofBucket,
+      at: anyWhole,
+      seen: anySha256,
+      rules: anyFolderRules,
+    },
     asked,
   ),
   withOptional(

@@ -118,10 +118,10 @@ test("Clocks: a later stamp ends no lock and expires no file", () => {
     remove({ at: nowMs, isForGood: true }),
     edit({ at: nowMs, newName: parseFileName("moved") }),
     edit({ at: nowMs, attributes: shorter }),
-    deposit("one", 2, [n1], { at: nowMs, attributes: shorter }),
   ])
     assert.equal(refusal(apply(command)), "forbidden");
 
+  apply(deposit("one", 2, [n1], { at: nowMs, attributes: shorter }));
   apply(deposit("two", 3, [n1], { at: nowMs }));
   assert.deepEqual([catalog.holder(n1, 1), catalog.file()?.updatedAt], ["present", yearMs]);
 

@@ -225,3 +225,20 @@ test("Revert: at level 3 a version comes back as it did in that release, but nev
   const back = depot.versions.revert({ grant, name: record.name, version: version(second.record.version) });
   await assert.rejects(back, { code: "precondition-failed" });
 });
+
+test("Folder revert: a longer rule does not claim the history that a shorter one had dropped", async (t) => {
+  const { cluster, depot, grant, now, put, remove, revert } = await start(t);
+  const keep = (folder: string, keepFormerMs: number | null) => depot.rules.set(grant, folder, { keepFormerMs });
+  const isComplete = async (folder: string, to: number) => (await revert(folder, to)).completeSince <= to;
+  await keep("raised/", 0);
+  await keep("removed/", 0);
+  for (const name of ["raised/a", "removed/a", "other/a"]) await put(name);
+  const to = now();
+  for (const name of ["raised/a", "removed/a", "other/a"]) await remove(name);
+  cluster.clock.advance(1000);
+  await keep("raised/", 1e9);
+  assert.deepEqual([await isComplete("raised/", to), await isComplete("raised/", now())], [false, true]);
+  assert.equal(await isComplete("other/", to), true);
+  await keep("removed/", null);
+  assert.equal(await isComplete("removed/", to), false);
+});

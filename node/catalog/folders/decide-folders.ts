@@ -13,6 +13,7 @@ import { readClient, readFile, readMembers } from "../tables.ts";
 import type { Command, CommandOf, Outcome } from "../types.ts";
 import { exposes } from "../visibility.ts";
 import { bucketOf, type Folder, patched } from "./folder.ts";
+import { withHistorySince } from "./history-reach.ts";
 import { foldersIn, readFolder, rulesIn } from "./lookup.ts";
 import { noteArrival, putFolders } from "./write.ts";
 
@@ -36,13 +37,21 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const { clientId, folder } = command;
   const decision = refuseByClient(readClient(draft, clientId), command) ?? decisionOf(draft, index, command);
   if ("type" in decision) return decision;
+  const rows = withHistory(draft, command, decision);
   migrateBucket(draft, index, clientId, bucketOf(folder));
-  putFolders(draft, index, clientId, decision);
+  putFolders(draft, index, clientId, rows);
   if (command.type !== "delete-bucket") noteArrival(draft, index, clientId, folder);
   // The empty file that earlier releases made for a bucket goes with it.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
   return { type: "done" };
+}
+
+function withHistory(draft: Draft, command: FolderCommand, rows: readonly Folder[]): readonly Folder[] {
+  if (command.type === "set-publication" || command.at === undefined) return rows;
+  const buckets = [...new Set(["", bucketOf(command.folder)])];
+  const before = buckets.flatMap((bucket) => foldersIn(draft, command.clientId, bucket));
+  return withHistorySince(before, rows, command.at);
 }
 
 function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Decision {
@@ -68,7 +77,7 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
 }
 
 function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">): Decision {
-  const { type: _, clientId: __, folder: ___, provenBy: ____, keepsAnswer: _____, ...change } = command;
+  const { type: _, clientId: __, folder: ___, provenBy: ____, keepsAnswer: _____, at: ______, ...change } = command;
   const members = readMembers(draft);
   const rules = patched<Rules>(before.rules, change);
   return (

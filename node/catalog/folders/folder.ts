@@ -54,6 +54,8 @@ export interface Folder {
   /** Set where the bucket was created, or given settings, by S3. */
   readonly createdAt?: WallMs | undefined;
   readonly settings?: BucketSettings | undefined;
+  /** How far back the history was complete when `keepFormerMs` was set. See `history-reach.ts`. */
+  readonly historySince?: WallMs | undefined;
   /** The entry since which nothing has arrived in a bucket that is about to be deleted. */
   readonly unchangedSince?: LogIndex | undefined;
 }
@@ -89,6 +91,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   createdAt: { number: 4, level, ...whole },
   settings: { number: 5, ...bucketSettingsField },
   unchangedSince: { number: 6, level, ...logIndex },
+  historySince: { number: 7, level, ...whole },
 });
 
 /** Undefined: nothing is set, so the folder has no row. */

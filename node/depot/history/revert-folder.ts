@@ -9,7 +9,8 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { readsAlike } from "../../catalog/attributes.ts";
 import { originOf } from "../../catalog/file-changes.ts";
-import { allFolders, rulesIn, rulesOf } from "../../catalog/folders/lookup.ts";
+import { completeSince } from "../../catalog/folders/history-reach.ts";
+import { allFolders, rulesOf } from "../../catalog/folders/lookup.ts";
 import { keptFor } from "../../catalog/history/entries.ts";
 import { type Past, PastFinder } from "../../catalog/history/past.ts";
 import { followMoves } from "../../catalog/history/read-entry.ts";
@@ -18,7 +19,7 @@ import { hasStoredModel } from "../../catalog/level.ts";
 import { type FileName, nameBefore } from "../../catalog/names.ts";
 import { fileTag } from "../../catalog/preconditions.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
-import { type FileRules, rulesFor } from "../../catalog/rules.ts";
+import type { FileRules } from "../../catalog/rules.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, Preconditions, WallMs } from "../../catalog/types.ts";
 import { forbidden, withoutCounts } from "../allowed.ts";
@@ -229,10 +230,15 @@ class RevertWork {
     const { replication, clock } = this.#options;
     const { grant, folder, isExact } = this.#request;
     const prefix = grant.within(folder) ?? folder;
-    const all = rulesIn(await allFolders(replication.catalog, grant.clientId));
-    const below = isExact === true ? [] : all.map((each) => each.folder).filter((each) => each.startsWith(prefix));
-    const shortestMs = Math.min(...[prefix, ...below].map((each) => historyMs(rulesFor(all, each))));
-    return Math.max(clock.wallMs() - shortestMs, 0, readClient(replication.catalog, grant.clientId)?.forgottenTo ?? 0);
+    const all = await allFolders(replication.catalog, grant.clientId);
+    const below = isExact === true ? [] : all.filter((each) => each.prefix.startsWith(prefix));
+    const nowMs = clock.wallMs();
+    const { forgottenTo = 0 } = readClient(replication.catalog, grant.clientId) ?? {};
+    return below.reduce(
+      (latest, each) =>
+        each.rules?.keepFormerMs === undefined ? latest : Math.max(latest, completeSince([each], each.prefix, nowMs)),
+      Math.max(forgottenTo, completeSince(all, prefix, nowMs)),
+    );
   }
 
   async #flush(): Promise<void> {
