@@ -25,7 +25,7 @@ export function failureOf(error: unknown, texts: Texts, subject?: string): Failu
   if (error instanceof DepositoProblem) {
     const { slug, status, requestId, endpoint, title, detail } = error;
     const message = about(detail === "" ? title : detail);
-    return { ending: endingOf(error), message, hint: texts.hints[slug], slug, status, requestId, endpoint };
+    return { ending: endingOf(error), message, hint: hintOf(error, texts), slug, status, requestId, endpoint };
   }
   if (error instanceof NodesUnreachable) {
     const tried = error.attempts
@@ -36,6 +36,17 @@ export function failureOf(error: unknown, texts: Texts, subject?: string): Failu
   if (error instanceof DigestMismatch)
     return { ending: "different", message: error.message, hint: texts.hints["digest-mismatch"] };
   return localFailure(error, texts, about);
+}
+
+/** Locks and quotas have no slugs of their own, so only the detail tells them from other refusals. */
+function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undefined {
+  // No credentials lift a lock.
+  if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
+    return undefined;
+  if (slug === "not-enough-space" && detail.includes("the client may store")) return texts.overQuotaHint;
+  // A key for a folder is not told which of the two is full.
+  if (slug === "not-enough-space" && detail.includes("the client's quota")) return texts.noSpaceOrQuotaHint;
+  return texts.hints[slug];
 }
 
 function endingOf({ slug, status }: DepositoProblem): Ending {

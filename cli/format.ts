@@ -55,6 +55,11 @@ export function timeText(iso: string): string {
   return `${day} ${part(time.getHours())}:${part(time.getMinutes())}`;
 }
 
+/** `2026-03-01 12:00:07`, where this program runs. */
+export function timeWithSeconds(iso: string): string {
+  return `${timeText(iso)}:${String(new Date(iso).getSeconds()).padStart(2, "0")}`;
+}
+
 /** Bytes from `4096`, `4K`, `4KiB` or `1.5 MiB`; undefined for anything else. */
 export function parseSize(text: string): number | undefined {
   const [, number, letter = ""] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i.exec(text.trim()) ?? [];

@@ -73,6 +73,10 @@ export const clientAccount = z
     bytes: wholeNumber,
     replicaBytes: wholeNumber.meta({ description: "Sum of size × wanted replicas" }),
     formerVersions,
+    versionBytes: wholeNumber.optional().meta({
+      description:
+        "The part of formerVersions that is noncurrent S3 versions, which count towards the quota beside bytes. Left out if there are none, for a key for a folder, and by older nodes",
+    }),
     quotaBytes: wholeNumber.nullable().meta({
       description: "The most that the files may have together, each counted once; null: as much as there is room for",
     }),

@@ -115,13 +115,16 @@ function quotaOf(text: string): number | null {
 
 function show(output: Output, clients: readonly ClientEntry[]): Promise<void> {
   const { locale, clientStates } = output.texts;
-  return output.list(clients, ({ clientId, label, files, bytes, quotaBytes, lastUsedAt, disabled }) => ({
-    client: clientId,
-    label,
-    files,
-    used: sizeText(bytes, locale),
-    quota: quotaBytes === null ? null : sizeText(quotaBytes, locale),
-    lastUsed: lastUsedAt && timeText(lastUsedAt),
-    state: disabled ? output.styled("red", clientStates.disabled) : clientStates.active,
-  }));
+  return output.list(
+    clients,
+    ({ clientId, label, files, bytes, versionBytes = 0, quotaBytes, lastUsedAt, disabled }) => ({
+      client: clientId,
+      label,
+      files,
+      used: sizeText(bytes + versionBytes, locale),
+      quota: quotaBytes === null ? null : sizeText(quotaBytes, locale),
+      lastUsed: lastUsedAt && timeText(lastUsedAt),
+      state: disabled ? output.styled("red", clientStates.disabled) : clientStates.active,
+    }),
+  );
 }

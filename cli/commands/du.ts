@@ -25,14 +25,19 @@ async function du(session: Session, given: string): Promise<void> {
   const { folders, ...all } = await session.client().usage({ prefix, delimiter: "/", signal });
   if (all.files === 0 && prefix !== "") throw noneUnder(session, prefix);
   const account = prefix === "" ? await session.client().account({ signal }) : undefined;
-  const { quotaBytes } = account ?? {};
+  const { quotaBytes, versionBytes } = account ?? {};
   for (const folder of output.isJson ? folders : []) output.result(folder, "");
   const { locale } = output.texts;
   const lines = await tableOf(session, [...folders, { prefix, ...all }]);
   // Unfinished uploads count for the quota, too.
-  if (account !== undefined && typeof quotaBytes === "number")
-    lines.push(output.texts.ofQuota(sizeText(account.bytes, locale), sizeText(quotaBytes, locale)));
-  output.result({ prefix, ...all, quotaBytes }, lines);
+  if (account !== undefined && typeof quotaBytes === "number") {
+    const used = output.texts.ofQuota(
+      sizeText(account.bytes + (versionBytes ?? 0), locale),
+      sizeText(quotaBytes, locale),
+    );
+    lines.push(versionBytes ? `${used}, ${output.texts.byS3Versions(sizeText(versionBytes, locale))}` : used);
+  }
+  output.result({ prefix, ...all, quotaBytes, versionBytes }, lines);
 }
 
 async function tableOf({ output }: Session, rows: readonly Omit<FolderUsage, "modifiedAt">[]): Promise<string[]> {

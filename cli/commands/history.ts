@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import type { FileVersion, HistoryEvent } from "../../client/index.ts";
-import { sizeText, timeText } from "../format.ts";
+import { sizeText, timeWithSeconds } from "../format.ts";
 import { lockText } from "../lock-text.ts";
 import { withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -66,7 +66,7 @@ function tableOf({ output }: Session, entries: readonly Entry[], isFolder: boole
 function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
   const { version, since, size, ended, endedAt, keptUntil } = entry;
   const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
-  const when = (time: string | null) => (time === null ? "-" : timeText(time));
+  const when = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
   const until = ended === null ? texts.now : `${names[ended]} ${when(endedAt)}`;
   return [version, when(since), sizeText(size, texts.locale), until, lockText(entry, texts) ?? when(keptUntil)];
 }
@@ -76,8 +76,8 @@ function eventCells(
   { type, name, version, at, since = at, to }: HistoryEvent,
   texts: Texts,
 ): readonly (string | number)[] {
-  const time = timeText(at);
+  const time = timeWithSeconds(at);
   if (type === "deleted") return ["-", time, texts.outcomes.removed, "-", "-"];
   const moved = to === undefined ? `${texts.outcomes.moved} ${time}` : texts.movedTo(time, to);
-  return [version, timeText(since), "-", to === name ? texts.restoredLater(time) : moved, "-"];
+  return [version, timeWithSeconds(since), "-", to === name ? texts.restoredLater(time) : moved, "-"];
 }

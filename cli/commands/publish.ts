@@ -44,7 +44,10 @@ export function addPublish(program: Command): void {
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
       const terms: Publishing = { name, list, indexPage, errorPage };
-      const made = await client.publish(requireFolder(folder), terms, { signal });
+      const made = await client.publish(requireFolder(folder), terms, { signal }).catch((error: unknown) => {
+        if (name !== undefined || !isBadName(error)) throw error;
+        throw new CommandError("failed", output.texts.noPublicName(folder), output.texts.noPublicNameHint);
+      });
       output.result(made, made.url ?? made.name);
       if (made.url === null) output.note("No node speaks S3, so nobody can ask for it yet.");
     }),
@@ -83,9 +86,18 @@ async function unpublish(session: Session, folder: string): Promise<void> {
     .filter((each) => each.folder.startsWith(folder) || (each.files === "all" && folder.startsWith(each.folder)))
     .map((each) => each.folder);
   const ended = before.filter((each) => each !== folder && each.startsWith(folder) && !left.includes(each));
-  output.result({ folder, published: false, ended }, [folder, ...ended.map(texts.unpublishedBelow)]);
+  const wasPublic = before.some((each) => each.startsWith(folder) || folder.startsWith(each));
+  // A mistyped folder must not look like a success while the intended one stays public.
+  const lines = wasPublic
+    ? [folder, ...ended.map(texts.unpublishedBelow)]
+    : [texts.nothingWasPublic(folder), ...before.map(texts.stillPublic)];
+  output.result({ folder, published: false, ended, wasPublic }, lines);
   for (const each of left)
     session.fail(new CommandError("conflict", texts.stillPublic(each), texts.unpublishAbove(shellWord(each))));
+}
+
+function isBadName(error: unknown): boolean {
+  return error instanceof DepositoProblem && error.slug === "invalid-body" && error.detail.startsWith("name:");
 }
 
 /** @throws {CommandError} `usage` */

@@ -7,7 +7,7 @@ import { sizeText, timeText } from "../format.ts";
 import { unlessMissing } from "../found-name.ts";
 import { hasAny, noneUnder } from "../list-under.ts";
 import { isFolderName, oneFile } from "../option-rules.ts";
-import { wholeNumber, withCommonOptions } from "../options.ts";
+import { inFolder, wholeNumber, withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { shellWord } from "../shell-word.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -108,12 +108,30 @@ async function findVersion(
     }
   }
   throw to === undefined
-    ? new CommandError(
-        "notFound",
-        `${name} has no former version`,
-        "a rule keeps them: deposito rule set / --versions 7d",
-      )
+    ? new CommandError("notFound", `${name} has no former version`, await noVersionHint(session, name))
     : new CommandError("notFound", `${name} has no version ${to}`, `deposito history ${shellWord(name)} lists them`);
+}
+
+/** Suggests a rule only where none keeps versions: in place of a longer one it would delete versions permanently. */
+async function noVersionHint(session: Session, name: string): Promise<string> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const all = await session
+    .client()
+    .rules.list({ signal })
+    .catch((error: unknown) => {
+      // A key may not read rules.
+      if (!(error instanceof DepositoProblem)) throw error;
+      return undefined;
+    });
+  if (all === undefined) return texts.seeRulesHint;
+  const deciding = all
+    .filter(({ folder, keepVersionsDays }) => keepVersionsDays !== undefined && name.startsWith(folder))
+    .toSorted((one, other) => other.folder.length - one.folder.length);
+  const { folder = "", keepVersionsDays = 0 } = deciding[0] ?? {};
+  if (keepVersionsDays > 0) return texts.versionsAreKeptHint(shellWord(name));
+  // `rule set` would add a slash to the prefix of an S3 lifecycle rule, and so change another rule.
+  return folder === inFolder(folder) ? texts.keepVersionsHint(shellWord(folder || "/")) : texts.seeRulesHint;
 }
 
 /** @throws {CommandError} `notFound`: an older version in its place would not be what the user expects */

@@ -28,6 +28,11 @@ export const english = {
   wouldFree: (size: string, nodes: string) => `would free ${size} on ${nodes}`,
   wouldChangeNothing: "would change nothing",
   ofQuota: (used: string, quota: string) => `${used} of the quota of ${quota} are taken`,
+  byS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
+  overQuotaHint:
+    "deposito rm --forever deletes files with their versions; an operator raises the quota with deposito client set --quota",
+  noSpaceOrQuotaHint:
+    "deposito rm --forever deletes files with their versions; an operator can raise the quota or add a node",
   findings: { same: "same", different: "different", "not-deposited": "not deposited" },
   checked: (same: number, different: number, missing: number, unsafe: number) =>
     `${same} the same, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} the same but not safe`}`,
@@ -168,8 +173,8 @@ export const english = {
       count === 1 ? "1 later file would be deleted" : `${count} later files would be deleted`,
     laterNames: (count: number) =>
       count === 1
-        ? "1 later name would go (a renamed file gets its name back; a new one stays in the history)"
-        : `${count} later names would go (renamed files get their names back; new ones stay in the history)`,
+        ? "1 later name would go (a file renamed within the folder gets its name back; one that is new or moved in from outside would be deleted, and stay in the history)"
+        : `${count} later names would go (files renamed within the folder get their names back; those that are new or moved in from outside would be deleted, and stay in the history)`,
   },
   historyBegins: (time: string) =>
     `the history is complete only since ${time}: files that were deleted before may be missing, and cannot be named`,
@@ -180,6 +185,14 @@ export const english = {
   unpublishAbove: (folder: string) => `deposito unpublish ${folder} ends that, with everything in it`,
   unpublishedBelow: (folder: string) => `also unpublished  ${folder}`,
   stillPublic: (folder: string) => `${folder} is still public`,
+  nothingWasPublic: (folder: string) => `nothing in ${folder} was public`,
+  noPublicName: (folder: string) => `${folder} cannot be used as a public name`,
+  noPublicNameHint: "add --as NAME, with 3 to 63 lower-case letters, digits, dots and hyphens",
+  keepVersionsHint: (folder: string) => `a rule keeps them: deposito rule set ${folder} --versions 7d`,
+  versionsAreKeptHint: (name: string) =>
+    `deposito history ${name} shows what is kept; a rule for versions already applies`,
+  seeRulesHint:
+    "versions are kept only where a rule says so; with the client's own secret, deposito rule ls lists the rules",
   noRevertOfFile: "this node is too old to revert one file to a time",
   noRevertOfFileHint: (name: string) => `deposito history ${name} lists its versions, and --to takes one`,
   confirmRevert: "Revert? Later files are deleted, and stay in the history.",
@@ -192,8 +205,8 @@ export const english = {
     deleted: (count: number) => (count === 1 ? "1 later file is deleted" : `${count} later files are deleted`),
     laterNames: (count: number) =>
       count === 1
-        ? "1 later name is gone (a renamed file has its name back; a new one stays in the history)"
-        : `${count} later names are gone (renamed files have their names back; new ones stay in the history)`,
+        ? "1 later name is gone (a file renamed within the folder has its name back; one that is new or moved in from outside is deleted, and stays in the history)"
+        : `${count} later names are gone (files renamed within the folder have their names back; those that are new or moved in from outside are deleted, and stay in the history)`,
     unchanged: (count: number) => (count === 1 ? "1 file is unchanged" : `${count} files are unchanged`),
     lost: (count: number) =>
       count === 1

@@ -29,6 +29,11 @@ export const portuguese: Texts = {
   wouldFree: (size, nodes) => `liberaria ${size} em ${nodes}`,
   wouldChangeNothing: "não mudaria nada",
   ofQuota: (used, quota) => `${used} da cota de ${quota} estão ocupados`,
+  byS3Versions: (size) => `${size} por versões não atuais do S3`,
+  overQuotaHint:
+    "deposito rm --forever apaga arquivos com as suas versões; um operador aumenta a cota com deposito client set --quota",
+  noSpaceOrQuotaHint:
+    "deposito rm --forever apaga arquivos com as suas versões; um operador pode aumentar a cota ou acrescentar um nó",
   findings: { same: "igual", different: "diferente", "not-deposited": "não depositado" },
   checked: (same, different, missing, unsafe) =>
     `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais mas não seguros`}`,
@@ -165,8 +170,8 @@ export const portuguese: Texts = {
       count === 1 ? "1 arquivo posterior seria apagado" : `${count} arquivos posteriores seriam apagados`,
     laterNames: (count) =>
       count === 1
-        ? "1 nome posterior sairia (um arquivo renomeado volta ao seu nome; um novo fica no histórico)"
-        : `${count} nomes posteriores sairiam (arquivos renomeados voltam aos seus nomes; os novos ficam no histórico)`,
+        ? "1 nome posterior sairia (um arquivo renomeado dentro da pasta volta ao seu nome; um novo ou movido de fora seria apagado, e ficaria no histórico)"
+        : `${count} nomes posteriores sairiam (arquivos renomeados dentro da pasta voltam aos seus nomes; os novos ou movidos de fora seriam apagados, e ficariam no histórico)`,
   },
   historyBegins: (time) =>
     `o histórico só é completo desde ${time}: podem faltar arquivos apagados antes, cujos nomes não se sabem`,
@@ -177,6 +182,13 @@ export const portuguese: Texts = {
   unpublishAbove: (folder) => `deposito unpublish ${folder} encerra isso, com tudo o que há nela`,
   unpublishedBelow: (folder) => `também deixou de ser pública  ${folder}`,
   stillPublic: (folder) => `${folder} continua pública`,
+  nothingWasPublic: (folder) => `nada em ${folder} era público`,
+  noPublicName: (folder) => `${folder} não serve como nome público`,
+  noPublicNameHint: "acrescente --as NOME, com 3 a 63 letras minúsculas, dígitos, pontos e hifens",
+  keepVersionsHint: (folder) => `uma regra as guarda: deposito rule set ${folder} --versions 7d`,
+  versionsAreKeptHint: (name) => `deposito history ${name} mostra o que está guardado; já vale uma regra para versões`,
+  seeRulesHint:
+    "versões só são guardadas onde uma regra o diz; com o segredo do próprio cliente, deposito rule ls lista as regras",
   noRevertOfFile: "este nó é antigo demais para restaurar um só arquivo a um momento",
   noRevertOfFileHint: (name) => `deposito history ${name} lista as versões dele, e --to recebe uma`,
   confirmRevert: "Restaurar? Os arquivos posteriores são apagados, e ficam no histórico.",
@@ -190,8 +202,8 @@ export const portuguese: Texts = {
       count === 1 ? "1 arquivo posterior foi apagado" : `${count} arquivos posteriores foram apagados`,
     laterNames: (count) =>
       count === 1
-        ? "1 nome posterior saiu (um arquivo renomeado voltou ao seu nome; um novo fica no histórico)"
-        : `${count} nomes posteriores saíram (arquivos renomeados voltaram aos seus nomes; os novos ficam no histórico)`,
+        ? "1 nome posterior saiu (um arquivo renomeado dentro da pasta voltou ao seu nome; um novo ou movido de fora foi apagado, e fica no histórico)"
+        : `${count} nomes posteriores saíram (arquivos renomeados dentro da pasta voltaram aos seus nomes; os novos ou movidos de fora foram apagados, e ficam no histórico)`,
     unchanged: (count) => (count === 1 ? "1 arquivo sem mudança" : `${count} arquivos sem mudança`),
     lost: (count) =>
       count === 1

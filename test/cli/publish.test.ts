@@ -43,3 +43,19 @@ test("Command line: unpublish names the public folder above that is in its way, 
     ["site2/"],
   );
 });
+
+test("Command line: unpublish of a folder with nothing public says so, and names what is public", async () => {
+  const { client, run } = await startPerson();
+  assert.equal((await run(["unpublish", "pbu/"])).stdout, "nothing in pbu/ was public\n");
+  await client.publish("pub/");
+  const { code, stdout } = await run(["unpublish", "pbu/"]);
+  assert.deepEqual([code, stdout], [0, "nothing in pbu/ was public\npub/ is still public\n"]);
+});
+
+test("Command line: publish asks for --as where the folder's name cannot be its public name", async () => {
+  const { run } = await startPerson();
+  const { code, stderr } = await run(["publish", "site/a/"]);
+  assert.equal(code, 1);
+  assert.match(stderr, /hint: add --as NAME/);
+  assert.doesNotMatch((await run(["publish", "site/a/", "--as", "A"])).stderr, /add --as/);
+});

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { Terminal } from "../support/terminal.ts";
 import { startPerson } from "./support/person.ts";
@@ -121,7 +122,8 @@ test("revert: --as-of undoes renames, and names the files without calling a rena
   const { code, stdout } = await run(["revert", "d/", "--as-of", then]);
   assert.deepEqual([code, await contents()], [0, { "d/plan": "plan" }]);
   assert.match(stdout, /^reverted to .+:\n1 file is what it was\n {2}d\/plan\n/);
-  assert.doesNotMatch(stdout, /deleted/);
+  assert.match(stdout, /1 later name is gone \(a file renamed within the folder has its name back;/);
+  assert.doesNotMatch(stdout, /later file is deleted/);
 });
 
 test("revert: --as-of names the files that it cannot restore, and so does a dry run", async () => {
@@ -198,4 +200,49 @@ test("history: shows moves and deletions between the versions, and with --json o
     lines.map((line) => JSON.parse(line).size),
     [3, 1],
   );
+});
+
+test("revert: of a file without versions it suggests no rule that would shorten retention", async () => {
+  const { client, run, environment } = await startPerson();
+  await client.put("work/z", "only");
+  const hint = async () => /hint: (.*)/.exec((await run(["revert", "work/z"])).stderr)?.[1] ?? "";
+  assert.match(await hint(), /rule set \/ --versions 7d$/);
+  await client.rules.set({ folder: "", keepVersionsDays: 90 });
+  assert.match(await hint(), /^deposito history work\/z /);
+  await client.rules.set({ folder: "work/", keepVersionsDays: 0 });
+  assert.match(await hint(), /rule set work\/ --versions 7d$/);
+  const { keyId, secret } = await client.addKey({ can: "write", folder: "work/" });
+  const asKey = { ...environment, DEPOSITO_CLIENT_ID: keyId, DEPOSITO_CLIENT_SECRET: secret };
+  const { code, stderr } = await runDeposito(["revert", "work/z"], asKey);
+  assert.equal(code, 3, stderr);
+  assert.match(stderr, /hint: .*deposito rule ls/);
+});
+
+test("revert: --as-of says that a file which was moved in from outside is deleted", async () => {
+  const { client, run, mark, contents } = await startWithVersions();
+  for (const name of ["d/a", "outside/b"]) await client.put(name, "old");
+  const then = mark();
+  await client.put("d/a", "new");
+  await client.move("outside/b", "d/b");
+  mark();
+  for (const more of [["--dry-run"], []]) {
+    const { stdout } = await run(["revert", "d/", "--as-of", then, ...more]);
+    assert.match(stdout, /moved in from outside (is|would be) deleted.*\n {2}d\/b\n/);
+  }
+  assert.deepEqual(await contents(), { "d/a": "old" });
+  mark();
+  await run(["revert", "outside/", "--as-of", then]);
+  assert.deepEqual(await contents(), { "d/a": "old", "outside/b": "old" });
+});
+
+test("history: shows seconds, so that a time can be picked for --as-of", async () => {
+  const { client, run, mark, contents } = await startWithVersions();
+  for (const text of ["1", "22", "333"]) {
+    await client.put("a", text);
+    mark();
+  }
+  const { stdout } = await run(["history", "a"]);
+  const [, time = ""] = /(\S+ \d\d:\d\d:\d\d) +2 B +replaced \S+ \d\d:\d\d:\d\d/.exec(stdout) ?? assert.fail(stdout);
+  assert.equal((await run(["revert", "a", "--as-of", `${time}.999`])).code, 0);
+  assert.deepEqual(await contents(), { a: "22" });
 });

@@ -149,13 +149,17 @@ export function clientAccountRoute({ depot }: ApiOptions): Route {
       const hasLeft = () => exchange.response.destroyed;
       const account = accountJson(await depot.account(grant, { hasLeft }));
       // Those of a folder are not counted.
-      sendJson(exchange, 200, grant.folder === "" ? account : { ...account, formerVersions: undefined });
+      sendJson(
+        exchange,
+        200,
+        grant.folder === "" ? account : { ...account, formerVersions: undefined, versionBytes: undefined },
+      );
     },
   };
 }
 
 export function accountJson(client: ClientRecord): ClientAccount {
-  const { clientId, label, files, bytes, replicaBytes, former, quotaBytes, createdAt } = client;
+  const { clientId, label, files, bytes, replicaBytes, former, versionBytes, quotaBytes, createdAt } = client;
   return {
     clientId,
     label: label ?? null,
@@ -163,6 +167,7 @@ export function accountJson(client: ClientRecord): ClientAccount {
     bytes,
     replicaBytes,
     formerVersions: formerJson(former),
+    ...(versionBytes !== undefined && { versionBytes }),
     quotaBytes: quotaBytes ?? null,
     createdAt: isoTime(createdAt),
   };
