@@ -141,18 +141,25 @@ test("S3's versions: a deletion while they are off ends the version null, whatev
     await newBucket(bucket.slice(1));
     await ask("DELETE", `${bucket}/back?versionId=${await put(`${bucket}/back`, "one")}`);
     const kept = [await put(`${bucket}/replaced`, "one"), await put(`${bucket}/replaced-and-deleted`, "one")];
-    for (const key of ["deleted", "replaced-and-deleted"]) await ask("DELETE", `${bucket}/${key}`);
+    const marker = idOf(await ask("DELETE", `${bucket}/replaced-and-deleted`));
+    const other = idOf(await ask("DELETE", `${bucket}/deleted`));
     await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
     const statuses = () =>
       Promise.all(keys.map(async (key) => (await ask("GET", `${bucket}/${key}?versionId=null`)).status));
     assert.deepEqual(await statuses(), [200, 200, 200, 200]);
     for (const key of keys) await remove(`${bucket}/${key}`);
-    assert.deepEqual(await statuses(), [404, 404, 404, 404], name);
+    assert.deepEqual(await statuses(), [405, 405, 405, 405], `${name}: null is the delete marker now`);
     const { text } = await ask("GET", `${bucket}?versions`);
-    assert.deepEqual(
-      elements(text, "VersionId").map((told) => told.replace(/-gone.*/, " gone")),
-      kept.flatMap((id) => [`${id} gone`, id]),
-    );
+    assert.deepEqual(linesIn(text), [
+      "DeleteMarker back null now",
+      "DeleteMarker deleted null now",
+      `DeleteMarker deleted ${other} before`,
+      "DeleteMarker replaced null now",
+      `Version replaced ${kept[0]} before`,
+      "DeleteMarker replaced-and-deleted null now",
+      `DeleteMarker replaced-and-deleted ${marker} before`,
+      `Version replaced-and-deleted ${kept[1]} before`,
+    ]);
   }
 });
 
@@ -172,10 +179,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   for (const content of ["two", "three"]) await put(`${bucket}/a`, content);
   await ask("DELETE", `${bucket}/a`);
   const { text } = await ask("GET", `${bucket}?versions`);
-  assert.deepEqual(
-    elements(text, "VersionId").map((told) => told.replace(/-gone.*/, " gone")),
-    [`${id} gone`, id],
-  );
+  assert.deepEqual(linesIn(text), ["DeleteMarker a null now", `Version a ${id} before`]);
   const api = await HttpClient.open(cluster, 0);
   const { folders } = JSON.parse((await api.ask("GET", "/v1/rules")).text) as AllRules;
   assert.equal(
@@ -245,7 +249,7 @@ test("S3's versions: a bucket with versions is not empty; without them it goes, 
   await ask("DELETE", `${bucket}/a?versionId=${id}`);
   assert.deepEqual([idOf(await ask("DELETE", `${bucket}/a?versionId=${marker}`)), await end()], [marker, 204]);
   const rules = (await cluster.node(0).depot.rules.list(grant)).filter(({ folder }) => folder === "ends/");
-  assert.deepEqual(rules, [{ folder: "ends/", ...rule }]);
+  assert.deepEqual(rules, [], "a new bucket of that name inherits nothing");
 });
 
 test("S3's versions: those of many objects are deleted by one request, in any order, and by few entries of the log", async () => {
@@ -281,7 +285,7 @@ test("S3's versions: a plain deletion of many tells the markers that it leaves",
   const { text } = await ask("POST", `${bucket}?delete`, { body });
   const [, marker = ""] =
     /<Key>a<\/Key><DeleteMarker>true<\/DeleteMarker><DeleteMarkerVersionId>([^<]*)/.exec(text) ?? [];
-  assert.ok(text.includes("<Deleted><Key>never</Key></Deleted>"));
+  assert.match(text, /<Key>never<\/Key><DeleteMarker>true</);
   assert.equal((await ask("GET", `${bucket}/a?versionId=${marker}`)).status, 405);
 });
 
