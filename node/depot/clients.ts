@@ -49,8 +49,8 @@ export async function registerClient(
   if (client?.secretHash === secretHash) {
     const rules = { type: "set-rules", clientId, folder: "", keepFormerMs } as const;
     const isPossible = levelOfCommand(rules) <= readLevel(replication.catalog);
-    if (keepFormerMs > 0 && isPossible && client.hasRules !== true)
-      await replication.propose({ ...rules, asker: { hasLeft } });
+    const hasSettings = client.hasRules === true || client.folders !== undefined;
+    if (keepFormerMs > 0 && isPossible && !hasSettings) await replication.propose({ ...rules, asker: { hasLeft } });
     return { client, secret };
   }
   throw new DepositoError(

@@ -6,11 +6,11 @@ import { addressText, isEveryAddress } from "../base/addresses.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import { allFolders } from "../catalog/folders/lookup.ts";
 import { clientRange, keyAfter } from "../catalog/keys.ts";
 import { currentLevel, firstLevel } from "../catalog/level.ts";
 import { stayingMembers } from "../catalog/members.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
-import { readRules } from "../catalog/rules.ts";
 import { clientOfRow, readLevel } from "../catalog/tables.ts";
 import type { Address, CatalogReader } from "../catalog/types.ts";
 import type { Hello } from "../peers/calls/hello.ts";
@@ -88,8 +88,8 @@ async function hasLocks(catalog: CatalogReader): Promise<boolean> {
   const clients = clientRange(undefined);
   for (let { from } = clients; ; ) {
     const rows = await catalog.range({ ...clients, from, limit: clientsAtOnce });
-    const rules = rows.flatMap((row) => readRules(catalog, clientOfRow(row)));
-    if (rules.some((each) => each.hasLocks === true)) return true;
+    for (const { clientId } of rows.map(clientOfRow))
+      if ((await allFolders(catalog, clientId)).some(({ rules }) => rules?.hasLocks === true)) return true;
     const last = rows.at(-1);
     if (last === undefined) return false;
     from = keyAfter(last.key);

@@ -96,7 +96,7 @@ test("Clients: one with a quota deposits no more than that, and one that is disa
   await deposit("a");
   await assert.rejects(deposit("b"), { code: "not-enough-space" });
   let isWanted = false;
-  const large = { grant: grantTo({ clientId }), declaredBytes: 1_000_000, wantBody: () => void (isWanted = true) };
+  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, wantBody: () => void (isWanted = true) };
   await assert.rejects(cluster.deposit(1, "c", new Uint8Array(), large), { code: "not-enough-space" });
   assert.equal(isWanted, false, "what is too large is refused before it is sent");
   await cluster.node(1).depot.editClient(clientId, { quotaBytes: 0, isDisabled: true });
@@ -194,4 +194,13 @@ test("Clients: the removal of a key that the log has refused is carried out when
   await remove(grant);
   assert.deepEqual(await depot.keys(grant), []);
   await remove(grant);
+});
+
+test("Clients: a repeated registration leaves the rules that were set since", async (t) => {
+  const { depot } = (await DepotCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
+  const { client, secret } = await depot.registerClient(undefined);
+  const grant = grantTo(client);
+  await depot.rules.set(grant, "", { keepFormerMs: 9000 });
+  await depot.registerClient(undefined, { credentials: { clientId: client.clientId, secret } });
+  assert.deepEqual(await depot.rules.list(grant), [{ folder: "", keepFormerMs: 9000 }]);
 });

@@ -109,7 +109,7 @@ describe("removing a node", () => {
 
   test("locked files are not given up with a node that answers", async () => {
     const { depot } = cluster.node(0);
-    await cluster.node(0).depot.rules.set(cluster.grant, "photos/", { hasLocks: true });
+    await cluster.node(0).depot.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
     await refused(depot.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 answers, and may have the only/);
     cluster.takeDown(2);
     assert.deepEqual(await depot.removeMember(n3, { acceptLoss: true }), { node: n3, membership: "leaving" });

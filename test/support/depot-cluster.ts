@@ -335,6 +335,7 @@ export class DepotCluster implements Wire {
       chance: systemChance,
       logger,
       defaultReplicas: 2,
+      keepFormerMs: this.#options.keepFormerMs ?? 0,
       limits: {
         maxFileBytes: 1024 ** 3,
         uploadIdleMs: 30_000,
@@ -389,6 +390,8 @@ export class DepotCluster implements Wire {
 }
 
 export interface DepotClusterOptions {
+  /** The rule that new clients begin with. */
+  readonly keepFormerMs?: number;
   /** Nothing is kept in memory otherwise: what a test reads comes from the disks. */
   readonly recentBytes?: number;
   readonly nodes: number;
