@@ -46,7 +46,7 @@ test("Command line: a file and a folder are had back as they were, for as long a
   await done("rm", "docs/a");
   assert.match(await done("history", "docs/", "--deleted"), /removed .* docs\/a\n/);
   const reverted = await done("revert", "docs/", "--as-of", before);
-  assert.match(reverted, /\n1 files are what they were\n1 later files are deleted\n/);
+  assert.match(reverted, /\n1 file is what it was\n {2}docs\/a\n1 later name is gone .*\n {2}docs\/b\n/);
   assert.equal(await done("cat", "docs/a"), "one");
   assert.equal(await done("ls", "--names", "docs/"), "docs/a\n");
 

@@ -141,8 +141,8 @@ test("S3's versions: a deletion while they are off ends the version null, whatev
     await newBucket(bucket.slice(1));
     await ask("DELETE", `${bucket}/back?versionId=${await put(`${bucket}/back`, "one")}`);
     const kept = [await put(`${bucket}/replaced`, "one"), await put(`${bucket}/replaced-and-deleted`, "one")];
-    const marker = idOf(await ask("DELETE", `${bucket}/replaced-and-deleted`));
-    const other = idOf(await ask("DELETE", `${bucket}/deleted`));
+    const marker = String(idOf(await ask("DELETE", `${bucket}/replaced-and-deleted`)));
+    const other = String(idOf(await ask("DELETE", `${bucket}/deleted`)));
     await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
     const statuses = () =>
       Promise.all(keys.map(async (key) => (await ask("GET", `${bucket}/${key}?versionId=null`)).status));
