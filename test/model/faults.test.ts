@@ -17,6 +17,15 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "s3Put", name: "alpha/a", size: 10, public: true },
     { verb: "unpublish", folder: "alpha/d/" },
   ],
+  "a deleted file stays in the trash when its marker null is deleted by id": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 30 } },
+    { verb: "createBucket", bucket: "alpha" },
+    { verb: "versioning", bucket: "alpha", status: "Enabled" },
+    { verb: "versioning", bucket: "alpha", status: "Suspended" },
+    { verb: "put", name: "alpha/d/b", size: 30 },
+    { verb: "revertFolder", folder: "alpha/", back: 6 },
+    { verb: "s3Delete", name: "alpha/d/b", version: 3 },
+  ],
 };
 
 for (const [claim, steps] of Object.entries(faults))

@@ -95,6 +95,8 @@ export async function listVersions(source: HistorySource, request: VersionsReque
       return { versions, events, next: last };
     last = { name, version: isCurrent(entry) ? beforeAll : entry.position };
     if (entry.type === "marker" && entry.movedTo === undefined) deleted = name;
+    // Its marker may have been deleted by id, which brings back only a version of S3.
+    if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
     if (onlyRemoved && entry.type !== "marker") reader.skipName(name);
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;
     if (entry.type === "version" && (!onlyRemoved || isInTrash())) versions.push(listed(source.catalog, entry));
