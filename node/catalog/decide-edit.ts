@@ -119,7 +119,8 @@ function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Re
   if (refusal !== undefined) return refusal;
   const from = nameBefore(source.name) ?? source.name;
   const isPublic = hasPublicAcl(draft, clientId, from, source) && aclEpochAt(draft, clientId, name) !== undefined;
-  const attributes = withAttributes(source.attributes, { isPublic });
+  // Only an unlocked version gets here, so a retention that it has is over.
+  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
   const terms = withTerms(
     { ...countAfterMove(draft, arrival, source, change), contentType: source.contentType, attributes },
     change,

@@ -26,6 +26,19 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "revertFolder", folder: "alpha/", back: 6 },
     { verb: "s3Delete", name: "alpha/d/b", version: 3 },
   ],
+  "a moved file leaves its expired retention behind": [
+    { verb: "createBucket", bucket: "alpha", lock: true },
+    { verb: "lockBucket", bucket: "alpha", retain: { mode: "COMPLIANCE", days: 1 } },
+    { verb: "put", name: "alpha/d/b", size: 40 },
+    { verb: "wait", hours: 49 },
+    { verb: "move", name: "alpha/d/b", to: "beta/a" },
+  ],
+  "a rule that deletes old files also removes a lone delete marker": [
+    { verb: "createBucket", bucket: "alpha", lock: true },
+    { verb: "s3Delete", name: "alpha/d/b" },
+    { verb: "rule", folder: "alpha/", rules: { deleteAfterDays: 1 } },
+    { verb: "wait", hours: 49 },
+  ],
 };
 
 for (const [claim, steps] of Object.entries(faults))

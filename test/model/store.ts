@@ -271,15 +271,28 @@ export class Store {
       if (entry.kind === "version" && this.isLocked(entry)) continue;
       if (entry.kind !== "marker" || this.s3Entries(entry.name).at(-1) === entry) this.destroy(entry);
     }
+    for (const name of names) this.#expireLoneMarker(name);
     const undo = this.versions().filter(({ s3 }) => s3 === undefined);
     undo.sort((a, b) => Number(a.endedAt) - Number(b.endedAt) || +isKept(a) - +isKept(b) || a.size - b.size);
     for (const version of undo) if (this.usedBytes(true) > this.state.quota) this.destroy(version);
   }
 
+  /** As at Amazon, a rule that deletes files by their age does the same to a marker that is the only entry of its name. */
+  #expireLoneMarker(name: Name): void {
+    const days = this.rule(name, "deleteAfterDays") ?? 0;
+    const [only, other] = this.s3Entries(name);
+    if (days > 0 && only?.kind === "marker" && other === undefined && this.#isOlder(only.since, days))
+      this.destroy(only);
+  }
+
+  #isOlder(since: number, days: number): boolean {
+    return Math.ceil(since / dayMs + days) * dayMs <= this.now;
+  }
+
   #applyRules(name: Name): void {
     const file = this.current(name);
     if (file === undefined) return;
-    const isOlder = (days: number) => Math.ceil(file.depositedAt / dayMs + days) * dayMs <= this.now;
+    const isOlder = (days: number) => this.#isOlder(file.depositedAt, days);
     const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
     if (days > 0 && isOlder(days)) return this.remove(name);
     const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
