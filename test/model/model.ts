@@ -109,7 +109,7 @@ export class Model extends Store {
     switch (step.verb) {
       case "s3Put": {
         const { name, size, html = false, color, tag, replicas: asked, retain, hold } = step;
-        const { lock } = this.#existing(name);
+        const { lock } = this.#existing(name, by);
         refuseIf((retain ?? hold) !== undefined && !lock, "no object lock");
         const retention = retain && { mode: retain.mode, until: this.now + retain.days * dayMs };
         const publicIn = step.public && this.#epoch(name, by);
@@ -118,14 +118,14 @@ export class Model extends Store {
       case "s3Copy": {
         // As at Amazon, a copy does not get the storage class of its source.
         const { size, html, color, tag, md5 } = this.#addressed(step);
-        this.#existing(step.to);
+        this.#existing(step.to, by);
         const isIdle = step.to === step.name && step.color === undefined && step.version === undefined;
         refuseIf(isIdle, "copy onto itself");
         const metadata = step.color === undefined ? { html, color } : { html: false, color: step.color };
         return this.#upload(step.to, { size, tag, md5, ...metadata }, by);
       }
       case "s3Delete":
-        return this.#s3Delete(step);
+        return this.#s3Delete(step, by);
       case "tag":
         this.#addressed(step).tag = step.tag;
         return;
@@ -226,8 +226,9 @@ export class Model extends Store {
     }
   }
 
-  #existing(path: string) {
-    refuseIf(!this.exists(bucketOf(path)), "no such bucket");
+  /** For a folder's key, the bucket of that folder always exists. */
+  #existing(path: string, by: Actor = "owner") {
+    refuseIf(by !== "folder" && !this.exists(bucketOf(path)), "no such bucket");
     return this.bucket(path);
   }
 
@@ -302,8 +303,8 @@ export class Model extends Store {
     ).serial;
   }
 
-  #s3Delete({ name, version, bypass }: Step<"s3Delete">): void {
-    const { versioned } = this.#existing(name);
+  #s3Delete({ name, version, bypass }: Step<"s3Delete">, by: Actor): void {
+    const { versioned } = this.#existing(name, by);
     if (version === undefined || !versioned) return this.remove(name);
     const entry = this.pick("s3", name, version);
     if (entry === undefined) return;
