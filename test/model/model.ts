@@ -73,7 +73,7 @@ export class Model extends Store {
     refuseIf(isIdle, "idle");
     if (step.verb === "policy")
       refuseIf((step.prefix ?? this.state.published[`${step.bucket}/`]) === undefined, "idle");
-    if (step.verb === "createBucket" && by === "adder") return;
+    if (step.verb === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
     const isOfFiles = "name" in step || step.verb === "revertFolder" || step.verb === "purgeFolder";
     refuseIf(by === "anonymous" || !isOfFiles, "rights");
     // Programs ask for a public ACL also where a policy makes the object public already. Such a key sets none.
