@@ -1,6 +1,15 @@
 /** What each step does to the reference model, or why it is refused. */
 import { type RevertAnswer, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
-import { type Actor, type BucketName, folders, type Name, names, type PublicFolder, type Step } from "./steps.ts";
+import {
+  type Actor,
+  type BucketName,
+  folders,
+  keyFolder,
+  type Name,
+  names,
+  type PublicFolder,
+  type Step,
+} from "./steps.ts";
 import {
   bucketOf,
   type Content,
@@ -68,7 +77,7 @@ export class Model extends Store {
     // Programs create their bucket at every start. What is outside a key's folder looks as if it did not exist.
     const isIdle =
       step.verb === "createBucket"
-        ? this.exists(step.bucket)
+        ? this.exists(step.bucket) || (by === "folder" && bucketOf(keyFolder) === step.bucket)
         : ["revertFile", "s3Delete"].includes(step.verb) && "name" in step && !reaches(by, step.name);
     refuseIf(isIdle, "idle");
     if (step.verb === "policy")
