@@ -27,7 +27,7 @@ import { recountHolders, refuseByCount } from "./replica-count.ts";
 import { ruleWork } from "./rule-work.ts";
 import { readClient, readFile, readFileOf } from "./tables.ts";
 import type { CatalogView, CommandOf, FileContext, FileRecord, Outcome } from "./types.ts";
-import { aclEpochAt, epochForAcl, hasPublicAcl } from "./visibility.ts";
+import { epochForAcl, staysPublic } from "./visibility.ts";
 
 type Edit = CommandOf<"edit">;
 
@@ -117,8 +117,7 @@ function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Re
     refuseDestruction(source, time) ??
     refuseArrival(arrival, { sizeBytes: source.blob.sizeBytes, source }, draft.counts.clients.get(clientId));
   if (refusal !== undefined) return refusal;
-  const from = nameBefore(source.name) ?? source.name;
-  const isPublic = hasPublicAcl(draft, clientId, from, source) && aclEpochAt(draft, clientId, name) !== undefined;
+  const isPublic = staysPublic(draft, source, name);
   // Only an unlocked version gets here, so a retention that it has is over.
   const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
   const terms = withTerms(

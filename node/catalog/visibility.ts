@@ -9,6 +9,7 @@ import type { ClientId, LogIndex } from "../base/ids.ts";
 import { matchesPattern } from "../base/one-star.ts";
 import { type BucketSettings, bucketOf, type Folder } from "./folders/folder.ts";
 import { publishedFolder, readFolder } from "./folders/lookup.ts";
+import { nameBefore } from "./names.ts";
 import type { PublicName, PublicTerms } from "./publications.ts";
 import { readClient } from "./tables.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "./types.ts";
@@ -84,6 +85,17 @@ export function aclEpochAt(view: CatalogView, clientId: ClientId, name: string):
 /** Whether the file's ACL is `public-read` in the bucket of `name`. Blocks and ownership may still override that. */
 export function hasPublicAcl(view: CatalogView, clientId: ClientId, name: string, file: AclFacts): boolean {
   return file.attributes?.isPublic === true && isPublicIn(aclEpochAt(view, clientId, name), file);
+}
+
+/** Whether a version that is moved or restored to `name` has a public ACL there. One that its bucket overrides is left behind. */
+export function staysPublic(view: CatalogView, source: FileRecord, name: string): boolean {
+  const { clientId } = source;
+  const epochInForce = (each: string) => {
+    const bucket = readFolder(view, clientId, bucketOf(each));
+    return bucket && accessTo(view, clientId, bucket)?.aclEpoch;
+  };
+  if (source.attributes?.isPublic !== true) return false;
+  return isPublicIn(epochInForce(nameBefore(source.name) ?? source.name), source) && epochInForce(name) !== undefined;
 }
 
 /** What to store with a file whose ACL the entry `index` makes public. No epoch begins with that entry, so it stands for none. */

@@ -39,6 +39,21 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "rule", folder: "alpha/", rules: { deleteAfterDays: 1 } },
     { verb: "wait", hours: 49 },
   ],
+  "an ACL that its bucket has turned off does not make a moved file public": [
+    { verb: "createBucket", bucket: "alpha" },
+    { verb: "createBucket", bucket: "beta" },
+    { verb: "s3Put", name: "alpha/d/b", size: 20, public: true },
+    { verb: "s3Put", name: "beta/a", size: 10, public: true },
+    { verb: "ownership", bucket: "beta", enforced: true },
+    { verb: "move", name: "beta/a", to: "alpha/d/c" },
+  ],
+  "a revert undoes a move from before versioning was enabled": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    { verb: "put", name: "alpha/d/c", size: 30 },
+    { verb: "move", name: "alpha/d/c", to: "alpha/a" },
+    { verb: "versioning", bucket: "alpha", status: "Enabled" },
+    { verb: "revertFolder", folder: "", back: 1 },
+  ],
 };
 
 for (const [claim, steps] of Object.entries(faults))

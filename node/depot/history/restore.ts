@@ -6,6 +6,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { parseReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { passingCopy } from "../../base/passing-bytes.ts";
+import { rulesOf } from "../../catalog/folders/lookup.ts";
 import { isS3Version } from "../../catalog/history/entries.ts";
 import { hasStoredModel } from "../../catalog/level.ts";
 import { isLocked } from "../../catalog/locks.ts";
@@ -13,7 +14,7 @@ import { storingMembers } from "../../catalog/members.ts";
 import { type FileName, nameBefore } from "../../catalog/names.ts";
 import { readLevel } from "../../catalog/tables.ts";
 import type { CommandOf, FileRecord, Preconditions } from "../../catalog/types.ts";
-import { hasPublicAcl } from "../../catalog/visibility.ts";
+import { staysPublic } from "../../catalog/visibility.ts";
 import { chooseNodes } from "../choose-nodes.ts";
 import { comeBack } from "../released/versions.ts";
 import { type RetrieveOptions, retrievalOf } from "../retrieve.ts";
@@ -37,6 +38,9 @@ export function restoreCommand(
   const from = nameBefore(source.name) ?? source.name;
   const isInside = from === name || (within !== undefined && from.startsWith(within));
   if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
+  // S3 lists it as `null`, and the same revert may delete its name first.
+  if (source.ended === undefined && rulesOf(options.replication.catalog, source).s3Versions !== undefined)
+    return undefined;
   const { clientId, blob, holders } = source;
   const { blobId, sizeBytes } = blob;
   // Only another folder can have another count.
@@ -62,8 +66,8 @@ export async function restoreByCopy(
   request: Asked & { readonly name: FileName; readonly preconditions: Preconditions },
 ): Promise<FileRecord> {
   const { replication } = options;
-  const { clientId, blob, contentType, attributes } = source;
-  const isPublic = hasPublicAcl(replication.catalog, clientId, nameBefore(source.name) ?? source.name, source);
+  const { blob, contentType, attributes } = source;
+  const isPublic = staysPublic(replication.catalog, source, request.name);
   const mostReplicas = storingMembers(replication.members()).length;
   const replicas = source.hasUsualCount === true ? undefined : Math.min(source.replicas, mostReplicas);
   const { record } = await options.deposit({
