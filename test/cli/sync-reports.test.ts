@@ -44,16 +44,23 @@ test("Sync: a changed replica count and a restored file are reported, also by a 
   assert.match(stderr, /^0 files copied, 0 the same, 1 with another replica count$/m);
 });
 
+/** The kernel's clock for ctime lags by up to a tick, so one `chmod` may seem to precede the request that came before it. */
+function chmodLater(path, mode) {
+  const nowMs = Date.now();
+  do chmodSync(path, mode);
+  while (statSync(path).ctimeMs <= nowMs + 1);
+}
+
 test("Sync: files on a disk with coarse times and no permissions are not read again", async (t) => {
   const { folder, sync, client } = await startInFolder(t);
   const stick = join(folder, "stick");
   await client.put("x/a", "one", { sourceModifiedAt: "2020-01-01T10:00:01.123Z", sourceMode: "0644" });
   // The bytes differ, so a sync that reads the file copies it.
   write(stick, { a: "ONE" }, new Date("2020-01-01T10:00:00Z"));
+  chmodLater(join(stick, "a"), 0o644);
   assert.deepEqual((await sync("x/", "./stick", "-n")).lines, []);
-  chmodSync(join(stick, "a"), 0o644);
   assert.deepEqual((await sync("./stick", "x/")).lines, []);
-  chmodSync(join(stick, "a"), 0o755);
+  chmodLater(join(stick, "a"), 0o755);
   assert.deepEqual([(await sync("x/", "./stick")).lines, contentOf(stick)], [[], { a: "ONE" }]);
   assert.equal(statSync(join(stick, "a")).mode & 0o777, 0o644);
 
