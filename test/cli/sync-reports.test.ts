@@ -45,7 +45,7 @@ test("Sync: a changed replica count and a restored file are reported, also by a 
 });
 
 /** The kernel's clock for ctime lags by up to a tick, so one `chmod` may seem to precede the request that came before it. */
-function chmodLater(path, mode) {
+function chmodLater(path: string, mode: number): void {
   const nowMs = Date.now();
   do chmodSync(path, mode);
   while (statSync(path).ctimeMs <= nowMs + 1);
