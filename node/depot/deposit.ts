@@ -20,7 +20,7 @@ import type { FileRecord } from "../catalog/types.ts";
 import { BodyReader, tooLarge } from "./body-reader.ts";
 import { change, Sight } from "./change.ts";
 import { chooseNodes } from "./choose-nodes.ts";
-import { copyReplicas, storeCopies, streamCopies } from "./copies.ts";
+import { copyReplicas, storeCopies } from "./copies.ts";
 import { type AskedDeposit, DepositOrder } from "./deposit-order.ts";
 import type { DepotOptions } from "./options.ts";
 import { foreseeQuota } from "./quota.ts";
@@ -28,6 +28,7 @@ import type { RecentBlobs } from "./recent-blobs.ts";
 import { formerDeposit, onlyOver, refuseOtherBytes, repeatedDeposit } from "./repeated-deposit.ts";
 import { parseCount } from "./replica-count.ts";
 import type { RoomLedger } from "./room-ledger.ts";
+import { streamCopies } from "./stream-copies.ts";
 import type { DepositAnswer, DepositRequest } from "./types.ts";
 import { reserveRefusal } from "./undo-reserve.ts";
 

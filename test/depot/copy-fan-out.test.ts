@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { newBlobId } from "../../node/base/ids.ts";
 import { passing } from "../../node/base/passing-bytes.ts";
-import { CopyFanOut } from "../../node/depot/copies.ts";
+import { CopyFanOut } from "../../node/depot/stream-copies.ts";
 import { encodeMessage } from "../../node/peers/exchange.ts";
 import { encodeFrame, frameTypes } from "../../node/peers/frames.ts";
 import type { SocketLine } from "../../node/peers/line.ts";
