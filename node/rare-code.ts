@@ -24,7 +24,11 @@ export function speedUpRareCode(): void {
  * next ones for another kind, and from then on each tick of every stream takes seven times as long.
  */
 function keepShapeOfTicks(): void {
-  const hook = createHook({ init: (_id, _type, _trigger, tick) => void kept.push(tick) }).enable();
+  // A hook that tracks promises, however briefly, keeps V8 from ever inlining `async` and `await` in this process.
+  const hook = createHook({
+    trackPromises: false,
+    init: (_id, _type, _trigger, tick) => void kept.push(tick),
+  }).enable();
   process.nextTick(() => undefined);
   hook.disable();
 }
