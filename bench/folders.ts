@@ -4,8 +4,7 @@
  * this machine keep three synced copies.
  */
 import { type SpawnSyncReturns, spawnSync } from "node:child_process";
-import { randomBytes } from "node:crypto";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -14,6 +13,7 @@ import { DepositoClient } from "../client/index.ts";
 import { readOptions } from "../scripts/options.ts";
 import { bundled } from "../test/support/node-bundle.ts";
 import { cpuSecondsOf } from "../test/support/process-facts.ts";
+import { makeSmallFiles } from "./small-files.ts";
 import { startNodes } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
@@ -27,11 +27,9 @@ const { values } = readOptions(usage, {
   options: { files: { type: "string" }, commands: { type: "boolean" }, undo: { type: "boolean" } },
 });
 const count = Number(values.files ?? 10_000);
-const perFolder = 100;
 /** The pause after a step, so that its rest does not count for the next one. */
 const restMs = 2000;
 const clientsAtOnce = 64;
-const [leastBytes, mostBytes] = [1024, 20 * 1024];
 
 const work = mkdtempSync(join(tmpdir(), "deposito-folders-"));
 const started: Processes[] = [];
@@ -46,7 +44,7 @@ type Way = Partial<Record<Step, () => void | Promise<void>>>;
 const steps: readonly Step[] = ["in", "out", "unchanged", "moved", "deleted", "purged"];
 
 const source = join(work, "folder");
-const names = makeFiles();
+const names = makeSmallFiles(source, count);
 const [head, rule] = [["", ...steps.flatMap((step) => [step, "processor time"])], ["---"]];
 print([head, head.map(() => rule[0] ?? "")]);
 for (const [name, { pids }, way] of await ways()) {
@@ -73,7 +71,7 @@ async function measured(pids: readonly number[], act: () => void | Promise<void>
 
 async function ways(): Promise<readonly (readonly [string, Processes, Way])[]> {
   const own = newProcesses();
-  const { api, s3, clientId, secret } = await startNodes(join(import.meta.dirname, ".."), own, true);
+  const { api, s3, clientId, secret } = await startNodes(join(import.meta.dirname, ".."), own);
   const environment = {
     DEPOSITO_ENDPOINTS: api.join(","),
     DEPOSITO_CLIENT_ID: clientId,
@@ -138,18 +136,6 @@ function byRclone(endpoint: string, clientId: string, secret: string): Way {
     unchanged: () => rclone("copy", source, "depot:rclone"),
     deleted: () => rclone("delete", "depot:rclone"),
   };
-}
-
-function makeFiles(): readonly string[] {
-  const longAgo = new Date(Date.now() - 86_400_000); // what was changed just now is read twice
-  return Array.from({ length: count }, (_, at) => {
-    const name = `${Math.floor(at / perFolder)}/${at}.bin`;
-    if (at % perFolder === 0) mkdirSync(join(source, name, ".."), { recursive: true });
-    const sizeBytes = leastBytes + Math.floor(Math.random() * (mostBytes - leastBytes));
-    writeFileSync(join(source, name), randomBytes(sizeBytes));
-    utimesSync(join(source, name), longAgo, longAgo);
-    return name;
-  });
 }
 
 function newProcesses(): Processes {

@@ -9,11 +9,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../client/index.ts";
 import { readOptions, wholeNumber } from "../scripts/options.ts";
-import { run } from "./load/run.ts";
 import type { Turn } from "./long-turns-child.ts";
 import { startNodes, systemOf } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";
-import { clientsOf, operationsOf, titleOf, workloads } from "./workloads.ts";
+import { storeSmallFiles, workloads } from "./workloads.ts";
 
 const usage = "node bench/long-turns.ts [--files COUNT]\n";
 const { values } = readOptions(usage, { options: { files: { type: "string" } } });
@@ -33,15 +32,21 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 
 process.env["DEPOSITO_BENCH_TURNS"] = folder;
 process.env["NODE_OPTIONS"] = `--import ${import.meta.resolve("./long-turns-child.ts")}`;
-const nodes = await startNodes(join(import.meta.dirname, ".."), processes, false);
-const operations = await operationsOf(systemOf("deposito", nodes, processes));
+const checkout = join(import.meta.dirname, "..");
+const nodes = await startNodes(checkout, processes);
+delete process.env["NODE_OPTIONS"]; // the timer is for nodes, not for commands
+const system = await systemOf("deposito", checkout, nodes, processes);
+await storeSmallFiles(system);
 await longestTurn(); // that of the start
 
 process.stdout.write("| | processor time | by the clock |\n| --- | --- | --- |\n");
-for (const workload of workloads)
-  await measure(`${titleOf(workload)}, ${workload.map(({ clients }) => clients).join(" + ")} at a time`, () =>
-    Promise.all(clientsOf(workload, operations).map((each) => run({ urls: nodes.api, seconds, ...each }))),
-  );
+for (const { title, prepare } of workloads) {
+  const measurement = await prepare(system, folder);
+  await measure(title, async () => {
+    const [failure] = (await measurement?.(seconds))?.flatMap(({ failures }) => failures) ?? [];
+    if (failure !== undefined) throw new Error(`${title}: ${failure.reason}`);
+  });
+}
 const client = new DepositoClient({ endpoints: nodes.api, clientId: nodes.clientId, secret: nodes.secret });
 await measure(`${count} files are deposited`, () =>
   succeed(client.putMany(files().map(({ name }) => ({ name, source: randomBytes(1024) })))),

@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: three nodes of deposito on this machine, beside etcd and SeaweedFS where they are installed, or beside another checkout
+ * `npm run bench`: deposito on this machine, beside MinIO, SeaweedFS and etcd where they are installed, or beside another checkout
  * of deposito. Machines drift within minutes, so each workload goes to one system right after the other, round by round.
  */
 import { spawnSync } from "node:child_process";
@@ -7,37 +7,62 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readOptions } from "../scripts/options.ts";
-import { cpuSecondsOf } from "../test/support/process-facts.ts";
-import { run } from "./load/run.ts";
-import { startDeposito, startDepositoS3 } from "./systems/deposito.ts";
+import { readOptions, refuse, wholeNumber } from "../scripts/options.ts";
+import { type Shape, startDeposito, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
+import { ensureMinioAddress, startMinio } from "./systems/minio.ts";
 import { Processes } from "./systems/processes.ts";
 import { startSeaweedfs } from "./systems/seaweedfs.ts";
 import type { System } from "./systems/system.ts";
-import { type Round, tableOf } from "./table.ts";
-import { type Clients, clientsOf, type Operations, operationsOf, titleOf, workloads } from "./workloads.ts";
+import { type Result, type Round, tableOf } from "./table.ts";
+import { measureIdleUsage, measureUsage, sum } from "./usage.ts";
+import { type Measurement, type Peer, storeSmallFiles, workloads } from "./workloads.ts";
 
 type Start = (processes: Processes) => Promise<System>;
 
-const usage = `npm run bench [-- --against DIR] [--s3] [--only REGEXP] [--quick]
+/** Systems that run at the same time and share a table. The first is this checkout. */
+interface Comparison {
+  readonly title: string;
+  readonly peer?: Peer;
+  readonly starts: readonly Start[];
+}
 
-  --against DIR   beside the deposito of another checkout, instead of etcd and SeaweedFS
-  --s3            beside itself, asked by S3; with --against, both are asked by S3
-  --only REGEXP   the workloads whose names match
-  --quick         one round of a second each
+const usage = `npm run bench [-- [--against DIR] [--s3] [--beside REGEXP] [--only REGEXP] [--rounds COUNT] [--quick]]
+
+  --against DIR    beside the deposito of another checkout, instead of MinIO, SeaweedFS and etcd
+  --s3             beside itself through S3; with --against, both through S3
+  --beside REGEXP  the tables whose titles match, such as 'MinIO, three'
+  --only REGEXP    the workloads whose names match, such as 'parts|idle'
+  --rounds COUNT   instead of five
+  --quick          a second for each figure instead of two, and one round unless --rounds is given
 `;
 const { values } = readOptions(usage, {
   options: {
     against: { type: "string" },
     s3: { type: "boolean" },
+    beside: { type: "string" },
     only: { type: "string" },
+    rounds: { type: "string" },
     quick: { type: "boolean" },
   },
 });
-const [rounds, seconds] = values.quick === true ? [1, 1] : [5, 3];
+const roundCount = wholeNumber(usage, "rounds", values.rounds, { from: 1 }) ?? (values.quick === true ? 1 : 5);
+const seconds = values.quick === true ? 1 : 2;
 /** The pause after a load, so that its rest does not count for the next one. */
-const restMs = 500;
+const restMs = 400;
+/** Systems finish their start within this time. */
+const settleMs = 2500 * seconds;
+const idleTitle = "idle, for a second";
+const noFigures: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
+const here = join(import.meta.dirname, "..");
+const only = new RegExp(values.only ?? "");
+
+const chosen = comparisons().filter(
+  ({ title, peer }) =>
+    new RegExp(values.beside ?? "").test(title) && (only.test(idleTitle) || workloadsBeside(peer).length > 0),
+);
+if (chosen.length === 0) refuse(usage, "Nothing to measure: no workload of an installed system matches.");
+if (chosen.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
 
 const folder = mkdtempSync(join(tmpdir(), "deposito-bench-"));
 const started: Processes[] = [];
@@ -47,69 +72,115 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-const systems = await Promise.all(chosenSystems().map((start) => prepare(start)));
-const idle = await Promise.all(systems.map(([system]) => measureIdle(system)));
-const chosen = workloads.filter((workload) => new RegExp(values.only ?? "").test(titleOf(workload)));
-const results = chosen.flatMap((workload) =>
-  systems.flatMap(([system, operations]) => {
-    const clients = clientsOf(workload, operations);
-    return clients.length < workload.length ? [] : [{ workload, system, clients, rounds: [] as Round[] }];
-  }),
-);
-for (let round = 1; round <= rounds; round++) {
-  say(`round ${round} of ${rounds}`);
-  for (const { system, clients, rounds: reached } of results) reached.push(await measure(system, clients));
+for (const comparison of chosen) {
+  say(comparison.title);
+  process.stdout.write(`### ${comparison.title}\n\n${tableOf(await compare(comparison))}\n\n`);
+  for (const processes of started) processes.kill();
 }
-process.stdout.write(`${tableOf(results)}\n\nProcessor time a second without requests: ${idle.join(", ")}\n`);
 process.exit();
 
-function chosenSystems(): readonly Start[] {
+function comparisons(): readonly Comparison[] {
   const { against, s3 } = values;
-  const here = join(import.meta.dirname, "..");
-  const own: Start = (processes) => startDeposito("deposito", here, processes);
-  if (against !== undefined) {
-    const start = s3 === true ? startDepositoS3 : startDeposito;
-    return [
-      (processes) => start("deposito", here, processes),
-      (processes) => start(against, resolve(against), processes),
-    ];
-  }
-  if (s3 === true) return [own, (processes) => startDepositoS3("deposito", here, processes)];
-  const isInstalled = (command: string) => spawnSync(command, ["version"]).error === undefined;
-  return [own, ...(isInstalled("etcd") ? [startEtcd] : []), ...(isInstalled("weed") ? [startSeaweedfs] : [])];
+  const own =
+    (shape: Shape, name = "deposito", checkout = here): Start =>
+    (processes) =>
+      startDeposito(name, checkout, shape, processes);
+  const shape = { ...threeReplicas, throughS3: s3 === true };
+  if (against !== undefined)
+    return [{ title: "Another checkout", starts: [own(shape), own(shape, against, resolve(against))] }];
+  if (s3 === true) return [{ title: "The HTTP API and S3", starts: [own(threeReplicas), own(shape, "through S3")] }];
+
+  const isInstalled = (command: string) => spawnSync(command, ["--version"]).error === undefined;
+  const minio = (title: string, nodeCount: number, replicas: number): Comparison => ({
+    title,
+    peer: "MinIO",
+    starts: [own({ nodeCount, replicas, throughS3: true }), (processes) => startMinio(nodeCount, processes)],
+  });
+  const others = [
+    { name: "SeaweedFS", command: "weed", start: startSeaweedfs },
+    { name: "etcd", command: "etcd", start: startEtcd },
+  ].filter(({ command }) => isInstalled(command));
+  const threeCopies: Comparison = {
+    title: [...others.map(({ name }) => name), "three copies"].join(", "),
+    ...(others.length > 0 ? { peer: "SeaweedFS" } : {}),
+    starts: [own(shape), ...others.map(({ start }) => start)],
+  };
+  if (!isInstalled("minio")) return [threeCopies];
+  return [minio("MinIO, one node", 1, 1), minio("MinIO, three nodes", 3, 2), threeCopies];
 }
 
-async function prepare(start: Start): Promise<readonly [System, Operations]> {
+function workloadsBeside(peer: Peer | undefined): typeof workloads {
+  return workloads.filter(({ title, peers }) => only.test(title) && (peer === undefined || peers.includes(peer)));
+}
+
+async function compare({ peer, starts }: Comparison): Promise<readonly Result[]> {
+  const systems = await Promise.all(starts.map((start) => prepare(start)));
+  const idle = only.test(idleTitle) ? await Promise.all(systems.map((system) => measureIdle(system))) : [];
+  const byWorkload: (Result & { system: System; rounds: Round[]; measurement: Measurement })[][] = [];
+  for (const workload of workloadsBeside(peer)) {
+    const results = [];
+    for (const system of systems) {
+      const measurement = await workload.prepare(system, folder);
+      if (measurement !== undefined) results.push({ title: workload.title, system, rounds: [], measurement });
+    }
+    byWorkload.push(results);
+  }
+  for (let round = 1; round <= roundCount; round++) {
+    say(`round ${round} of ${roundCount}`);
+    // The order alternates: what a system does after its load slows the next one.
+    for (const results of byWorkload)
+      for (const { system, rounds, measurement } of round % 2 === 1 ? results : results.toReversed())
+        rounds.push(await measure(system, measurement));
+  }
+  const results = byWorkload.flat();
+  const own = results.filter(({ system }) => system === systems[0]);
+  if (own.some(({ rounds }) => rounds.some(({ failures }) => failures.length > 0))) process.exitCode = 1;
+  const peaks = byWorkload.length > 1 ? systems.map((system) => peakOf(system, results)) : [];
+  return [...results, ...idle, ...peaks];
+}
+
+async function prepare(start: Start): Promise<System> {
   const processes = new Processes(join(folder, `${started.length}`));
   started.push(processes);
   const system = await start(processes);
-  const operations = await operationsOf(system);
+  await storeSmallFiles(system);
   say(`${system.name} is up, and has files`);
-  return [system, operations];
+  return system;
 }
 
-function cpuMsOf({ pids }: System): number {
-  return 1000 * pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+async function measureIdle(system: System): Promise<Result> {
+  const rounds: Round[] = [];
+  await delay(settleMs);
+  while (rounds.length < roundCount) {
+    const end = measureIdleUsage(system.pids);
+    await delay(1000 * seconds);
+    const { cpuMs, peakBytes } = end();
+    rounds.push({ ...noFigures, cpuMs: cpuMs / seconds, peakBytes });
+  }
+  return { title: idleTitle, system, rounds };
 }
 
-/** For as long as all rounds of a workload last. */
-async function measureIdle(system: System): Promise<string> {
-  const idleSeconds = rounds * seconds;
-  await delay(1000 * seconds);
-  const before = cpuMsOf(system);
-  await delay(1000 * idleSeconds);
-  return `${system.name} ${Math.round((cpuMsOf(system) - before) / idleSeconds)} ms`;
-}
-
-async function measure(system: System, clients: readonly Clients[]): Promise<Round> {
-  const { urls } = system;
+async function measure(system: System, measurement: Measurement): Promise<Round> {
   await delay(restMs);
-  const before = cpuMsOf(system);
-  const outcomes = await Promise.all(clients.map((each) => run({ urls, seconds, ...each })));
-  const cpuMs = cpuMsOf(system) - before;
-  const [first] = outcomes;
-  if (first === undefined) throw new Error("a workload without clients");
-  return { ...first, cpuMsPerRequest: cpuMs / outcomes.reduce((sum, { requests }) => sum + requests, 0) };
+  const end = measureUsage(system.pids);
+  const outcomes = await measurement(seconds);
+  const { cpuMs, peakBytes } = end();
+  return {
+    ...noFigures,
+    ...outcomes[0],
+    cpuMs: cpuMs / sum(outcomes.map(({ requests }) => requests)),
+    peakBytes,
+    failures: outcomes.flatMap(({ failures }) => failures),
+  };
+}
+
+function peakOf(system: System, results: readonly Result[]): Result {
+  const own = results.filter((result) => result.system === system);
+  const rounds = Array.from({ length: roundCount }, (_, at) => ({
+    ...noFigures,
+    peakBytes: Math.max(...own.map((result) => result.rounds[at]?.peakBytes ?? 0)),
+  }));
+  return { title: "the highest of all workloads", system, rounds };
 }
 
 function say(text: string): void {

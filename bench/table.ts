@@ -1,51 +1,72 @@
-import { percentile } from "./load/run.ts";
-import { titleOf, type Workload } from "./workloads.ts";
+import { type Failure, percentile } from "./load/run.ts";
 
+/** A figure that a workload does not have is NaN. */
 export interface Round {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Of all processes of the system. */
-  readonly cpuMsPerRequest: number;
+  /** For one request, of all processes of the system. */
+  readonly cpuMs: number;
+  readonly peakBytes: number;
+  readonly failures: readonly Failure[];
 }
 
 /** What one system reached with one workload, round by round. */
 export interface Result {
-  readonly workload: Workload;
+  readonly title: string;
   readonly system: { readonly name: string };
   readonly rounds: readonly Round[];
 }
 
-const head = "| | clients | system | a second | of the first | p50 | p99 | processor time | of the first |";
+type Figure = Exclude<keyof Round, "failures">;
 
-/** The medians of the rounds, as Markdown. The first system of a workload is what the others are set beside, round by round. */
+const head =
+  "| | system | a second | ratio | p50 | ratio | p99 | processor time | ratio | peak memory | ratio | failed |";
+
+/** The medians of the rounds, as Markdown. A ratio is the first system's figure over this one's in the same round. */
 export function tableOf(results: readonly Result[]): string {
-  const lines = results.map(({ workload, system, rounds }) => {
-    const first = results.find((each) => each.workload === workload)?.rounds ?? [];
-    const reached = (what: keyof Round) => median(rounds.map((round) => round[what]));
-    const beside = (what: keyof Round) =>
-      first === rounds ? "" : `${digits(median(rounds.map((round, at) => round[what] / (first[at]?.[what] ?? 0))))} ×`;
+  const lines = results.map(({ title, system, rounds }) => {
+    const first = results.find((each) => each.title === title)?.rounds ?? [];
+    const figure = (what: Figure, unit = "", scale = 1) =>
+      cell(median(rounds.map((round) => round[what] / scale)), (value) => `${digits(value)}${unit}`);
+    const ratio = (what: Figure) =>
+      first === rounds
+        ? ""
+        : cell(median(rounds.map((round, at) => (first[at]?.[what] ?? 0) / round[what])), (value) => value.toFixed(2));
     return [
-      titleOf(workload),
-      workload.map(({ clients }) => clients).join(" + "),
+      first === rounds ? title : "",
       system.name,
-      digits(reached("perSecond")),
-      beside("perSecond"),
-      `${digits(reached("p50Ms"))} ms`,
-      `${digits(reached("p99Ms"))} ms`,
-      `${digits(reached("cpuMsPerRequest"))} ms`,
-      beside("cpuMsPerRequest"),
+      figure("perSecond"),
+      ratio("perSecond"),
+      figure("p50Ms", " ms"),
+      ratio("p50Ms"),
+      figure("p99Ms", " ms"),
+      figure("cpuMs", " ms"),
+      ratio("cpuMs"),
+      figure("peakBytes", " MiB", 2 ** 20),
+      ratio("peakBytes"),
+      failuresOf(rounds),
     ];
   });
   const rule = head.replaceAll(/[^|]+/g, " --- ");
   return [head, rule, ...lines.map((cells) => `| ${cells.join(" | ")} |`)].join("\n");
 }
 
+/** Of all rounds together, by reason. */
+function failuresOf(rounds: readonly Round[]): string {
+  const failures = rounds.flatMap((round) => round.failures);
+  return [...Map.groupBy(failures, ({ reason }) => reason)]
+    .map(([reason, { length }]) => `${length} × ${reason}`)
+    .join(", ");
+}
+
+function cell(value: number, format: (value: number) => string): string {
+  return Number.isFinite(value) ? format(value) : "";
+}
+
+/** Of the rounds that have the figure. */
 function median(values: readonly number[]): number {
-  return percentile(
-    values.toSorted((one, other) => one - other),
-    0.5,
-  );
+  return percentile(Float64Array.from(values.filter((value) => Number.isFinite(value))).sort(), 0.5);
 }
 
 /** Two digits, or all before the point. */

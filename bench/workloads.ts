@@ -1,91 +1,144 @@
-import { randomBytes } from "node:crypto";
-import { type Load, run } from "./load/run.ts";
-import type { Request, System } from "./systems/system.ts";
+import { randomBytes, randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { type Outcome, repeat, run } from "./load/run.ts";
+import { makeSmallFiles } from "./small-files.ts";
+import { partOf } from "./systems/s3.ts";
+import type { Part, Request, System } from "./systems/system.ts";
 
-/** Clients that do one thing, beside others that do another: the first are what is measured. */
-export type Workload = readonly { readonly operation: Operation; readonly clients: number }[];
+/** Runs for about so many seconds. The first outcome is what is measured; others are of clients that work beside it. */
+export type Measurement = (seconds: number) => Promise<readonly Outcome[]>;
 
-export const workloads: readonly Workload[] = [
-  [{ operation: "deposit 1 KiB", clients: 1 }],
-  [{ operation: "deposit 1 KiB", clients: 64 }],
-  [{ operation: "deposit 16 MiB", clients: 4 }],
-  [{ operation: "deposit 256 MiB", clients: 1 }],
-  [{ operation: "retrieve 1 KiB", clients: 64 }],
-  [{ operation: "retrieve 16 MiB", clients: 4 }],
-  [{ operation: "list 1,000 files", clients: 8 }],
-  [{ operation: "change replica counts", clients: 16 }],
-  [
-    { operation: "retrieve 1 KiB", clients: 64 },
-    { operation: "change replica counts", clients: 16 },
-  ],
-];
-
-type Operation =
-  | `${"deposit" | "retrieve"} ${"1 KiB" | "16 MiB"}`
-  | "deposit 256 MiB"
-  | "list 1,000 files"
-  | "change replica counts";
-
-/** Makes the next request of each operation; undefined where the system has no such thing. */
-export type Operations = Readonly<Record<Operation, (() => Request) | undefined>>;
-
-export type Clients = Pick<Load, "clients" | "request">;
-
-/** Without those whose operation the system does not have. */
-export function clientsOf(workload: Workload, operations: Operations): readonly Clients[] {
-  return workload.flatMap(({ operation, clients }) => {
-    const request = operations[operation];
-    return request === undefined ? [] : [{ clients, request }];
-  });
+export interface Workload {
+  readonly title: string;
+  /** Which other systems it is run beside. Every workload is run beside another deposito. */
+  readonly peers: readonly Peer[];
+  /** Stores what the workload needs. Undefined where the system has no such operation. */
+  readonly prepare: (system: System, scratchFolder: string) => Promise<Measurement | undefined>;
 }
 
-export function titleOf(workload: Workload): string {
-  return workload.map(({ operation }) => operation).join(", while others ");
-}
+/** etcd goes with SeaweedFS. */
+export type Peer = "MinIO" | "SeaweedFS";
+
+type Operation = (system: System) => Promise<(() => Request) | undefined>;
 
 const smallBytes = 1024;
 const largeBytes = 16 * 1024 * 1024;
 const hugeBytes = 256 * 1024 * 1024;
+const [partBytes, partCount] = [8 * 1024 * 1024, 16];
 const smallFiles = 2000;
 const largeFiles = 8;
+const folderFiles = 10_000;
 /** A prime, so that files come in an order that no cache foresees. */
 const stride = 7919;
+const storeAttempts = 5;
 
-/** Deposits the files that are retrieved, listed and changed. */
-export async function operationsOf(system: System): Promise<Operations> {
-  const store = async (folder: string, bytes: number, files: number) => {
-    let number = 0;
-    const request = () => system.deposit(nameOf(folder, number), contentOf(bytes, number++));
-    await run({ urls: system.urls, clients: 4, seconds: Infinity, mostRequests: files, request });
-  };
-  const takesLarge = largeBytes <= system.mostBytes;
-  await store("small", smallBytes, smallFiles);
-  if (takesLarge) await store("large", largeBytes, largeFiles);
+const depositSmall: Operation = async (system) => {
+  const folder = `new/${randomUUID().slice(0, 8)}`;
+  return counted((at) => system.deposit(nameOf(folder, at), contentOf(smallBytes, at)));
+};
 
-  const counted = (request: (number: number) => Request) => {
-    let number = 0;
-    return () => request(number++);
+/** The files replace each other, so that the disk has space for all rounds. */
+const replace =
+  (sizeBytes: number, files: number): Operation =>
+  async (system) =>
+    sizeBytes > system.mostBytes
+      ? undefined
+      : counted((at) => system.deposit(nameOf(`replaced/${sizeBytes}`, at % files), contentOf(sizeBytes, at)));
+
+const retrieveSmall: Operation = async (system) =>
+  counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles)));
+
+const retrieveLarge: Operation = async (system) => {
+  if (largeBytes > system.mostBytes) return undefined;
+  await store(system, "large", largeBytes, largeFiles);
+  return counted((at) => system.retrieve(nameOf("large", at % largeFiles)));
+};
+
+/** Any file of the first half has a full page behind it. */
+const list: Operation = async (system) =>
+  counted((at) => system.list("small", numberText((at * stride) % (smallFiles / 2))));
+
+/** All files get two replicas, then three again, and so on. */
+const changeCounts: Operation = async ({ changeCount }) =>
+  changeCount && counted((at) => changeCount(nameOf("small", at % smallFiles), 2 + (Math.floor(at / smallFiles) % 2)));
+
+const all: readonly Peer[] = ["MinIO", "SeaweedFS"];
+
+/** Each needs `storeSmallFiles` first. */
+export const workloads: readonly Workload[] = [
+  { title: "deposit 1 KiB, 1 client", peers: all, prepare: clients([1, depositSmall]) },
+  { title: "deposit 1 KiB, 64 clients", peers: all, prepare: clients([64, depositSmall]) },
+  { title: "deposit 16 MiB, 4 clients", peers: ["SeaweedFS"], prepare: clients([4, replace(largeBytes, largeFiles)]) },
+  { title: "deposit 256 MiB, 1 client", peers: [], prepare: clients([1, replace(hugeBytes, 1)]) },
+  { title: "128 MiB in 16 parts, 4 at a time", peers: ["MinIO"], prepare: uploadInParts },
+  { title: "`deposito put` of 10,000 small files", peers: [], prepare: putFolder },
+  { title: "retrieve 1 KiB, 64 clients", peers: all, prepare: clients([64, retrieveSmall]) },
+  { title: "retrieve 16 MiB, 4 clients", peers: ["SeaweedFS"], prepare: clients([4, retrieveLarge]) },
+  { title: "list 1,000 files, 8 clients", peers: all, prepare: clients([8, list]) },
+  { title: "change replica counts, 16 clients", peers: [], prepare: clients([16, changeCounts]) },
+  {
+    title: "64 clients retrieve while 16 change replica counts",
+    peers: [],
+    prepare: clients([64, retrieveSmall], [16, changeCounts]),
+  },
+];
+
+/** Deposits the files that are retrieved, listed and changed. That also warms the system up. */
+export function storeSmallFiles(system: System): Promise<void> {
+  return store(system, "small", smallBytes, smallFiles);
+}
+
+function clients(...groups: readonly (readonly [count: number, Operation])[]): Workload["prepare"] {
+  return async (system) => {
+    const loads: ((seconds: number) => Promise<Outcome>)[] = [];
+    for (const [count, operation] of groups) {
+      const request = await operation(system);
+      if (request === undefined) return undefined;
+      loads.push((seconds) => run({ urls: system.urls, clients: count, seconds, request }));
+    }
+    return (seconds) => Promise.all(loads.map((load) => load(seconds)));
   };
-  const { changeCount } = system;
-  return {
-    "deposit 1 KiB": counted((at) => system.deposit(nameOf("new", at), contentOf(smallBytes, at))),
-    // They take each other's place, so that the disk has room for all rounds.
-    "deposit 16 MiB": takesLarge
-      ? counted((at) => system.deposit(nameOf("replaced", at % largeFiles), contentOf(largeBytes, at)))
-      : undefined,
-    "deposit 256 MiB":
-      hugeBytes <= system.mostBytes
-        ? counted((at) => system.deposit("replaced/huge", contentOf(hugeBytes, at)))
-        : undefined,
-    "retrieve 1 KiB": counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles))),
-    "retrieve 16 MiB": takesLarge ? counted((at) => system.retrieve(nameOf("large", at % largeFiles))) : undefined,
-    // Any file of the first half has a full page behind it.
-    "list 1,000 files": counted((at) => system.list("small", numberText((at * stride) % (smallFiles / 2)))),
-    // All files get two replicas, then three again, and so on.
-    "change replica counts":
-      changeCount &&
-      counted((at) => changeCount(nameOf("small", at % smallFiles), 2 + (Math.floor(at / smallFiles) % 2))),
+}
+
+let parts: readonly Part[] | undefined;
+
+async function uploadInParts({ uploadInParts: upload }: System): Promise<Measurement | undefined> {
+  if (upload === undefined) return undefined;
+  parts ??= Array.from({ length: partCount }, (_, at) => partOf(contentOf(partBytes, at)));
+  let order = parts;
+  const job = () => {
+    order = [...order.slice(1), ...order.slice(0, 1)]; // so that the file differs from the one that it replaces
+    return upload("parts/replaced", order);
   };
+  return async (seconds) => [await repeat(seconds, job)];
+}
+
+async function putFolder({ putFolder: put }: System, scratchFolder: string): Promise<Measurement | undefined> {
+  if (put === undefined) return undefined;
+  const folder = join(scratchFolder, "folder");
+  if (!existsSync(folder)) makeSmallFiles(folder, folderFiles);
+  return async () => [await repeat(0, () => put(folder, `put/${randomUUID().slice(0, 8)}/`))];
+}
+
+/** @throws if a file fails each time. */
+async function store(system: System, folder: string, sizeBytes: number, files: number): Promise<void> {
+  let missing = Array.from({ length: files }, (_, at) => at);
+  for (let attempt = 1; missing.length > 0; attempt++) {
+    const numbers = missing;
+    const request = (at: number) =>
+      system.deposit(nameOf(folder, numbers[at] ?? 0), contentOf(sizeBytes, numbers[at] ?? 0));
+    const load = { urls: system.urls, clients: 4, seconds: Infinity, mostRequests: numbers.length, request };
+    const { failures } = await run(load);
+    if (failures.length > 0 && attempt === storeAttempts)
+      throw new Error(`${system.name} does not store files: ${failures[0]?.reason}`);
+    missing = failures.map(({ number }) => numbers[number] ?? 0);
+  }
+}
+
+function counted(request: (number: number) => Request): () => Request {
+  let number = 0;
+  return () => request(number++);
 }
 
 function nameOf(folder: string, number: number): string {

@@ -11,42 +11,93 @@ export interface Load {
   readonly request: (number: number) => readonly Uint8Array[];
 }
 
+export interface Failure {
+  /** Of the request, from 0. */
+  readonly number: number;
+  readonly reason: string;
+}
+
+/** The rate and the latencies are those of the requests that succeeded. */
 export interface Outcome {
   readonly requests: number;
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  readonly failures: readonly Failure[];
 }
 
-/** Each client sends its next request when the last was answered. @throws at the first answer that is not a success. */
+/** Each client sends its next request when the last was answered, or its connection broke. */
 export async function run({ urls, clients, seconds, mostRequests = Infinity, request }: Load): Promise<Outcome> {
-  const latenciesMs: number[] = [];
-  const beganMs = performance.now();
-  const endMs = beganMs + seconds * 1000;
+  const tally = new Tally(seconds);
   let begun = 0;
   const client = async (index: number) => {
     const connections = await Promise.all(urls.map((url) => Connection.open(url)));
-    try {
-      // Every client goes round the nodes, so that none is measured on the leader alone.
-      for (let turn = index; performance.now() < endMs && begun < mostRequests; turn++) {
-        const parts = request(begun++);
-        const sentMs = performance.now();
-        const status = await connections[turn % connections.length]?.exchange(parts);
-        if (status === undefined || status >= 300) throw new Error(`${urls.join(", ")}: answered ${status}`);
-        latenciesMs.push(performance.now() - sentMs);
+    // Every client goes round the nodes, so that none is measured on the leader alone.
+    for (let turn = index; tally.hasTime() && begun < mostRequests; turn++) {
+      const [at, number] = [turn % urls.length, begun++];
+      const parts = request(number);
+      const sentMs = performance.now();
+      try {
+        const status = (await connections[at]?.exchange(parts)) ?? 0;
+        if (status >= 300) throw new Error(`status ${status}`);
+        tally.succeed(sentMs);
+      } catch (error) {
+        tally.fail(number, error);
+        connections[at]?.close(); // servers may close it after an error
+        connections[at] = await Connection.open(urls[at] ?? "");
       }
-    } finally {
-      for (const connection of connections) connection.close();
     }
+    for (const connection of connections) connection.close();
   };
   await Promise.all(Array.from({ length: clients }, (_, index) => client(index)));
-  const sorted = Float64Array.from(latenciesMs).sort();
-  return {
-    requests: sorted.length,
-    perSecond: (1000 * sorted.length) / (performance.now() - beganMs),
-    p50Ms: percentile(sorted, 0.5),
-    p99Ms: percentile(sorted, 0.99),
-  };
+  return tally.outcome();
+}
+
+/** Runs a job of several requests again and again, and at least once. Each run counts as one request. */
+export async function repeat(seconds: number, job: () => Promise<void>): Promise<Outcome> {
+  const tally = new Tally(seconds);
+  for (let number = 0; number === 0 || tally.hasTime(); number++) {
+    const beganMs = performance.now();
+    await job().then(
+      () => tally.succeed(beganMs),
+      (error: unknown) => tally.fail(number, error),
+    );
+  }
+  return tally.outcome();
+}
+
+class Tally {
+  readonly #latenciesMs: number[] = [];
+  readonly #failures: Failure[] = [];
+  readonly #beganMs = performance.now();
+  readonly #endMs: number;
+
+  constructor(seconds: number) {
+    this.#endMs = this.#beganMs + seconds * 1000;
+  }
+
+  hasTime(): boolean {
+    return performance.now() < this.#endMs;
+  }
+
+  succeed(sentMs: number): void {
+    this.#latenciesMs.push(performance.now() - sentMs);
+  }
+
+  fail(number: number, error: unknown): void {
+    this.#failures.push({ number, reason: (error as Error).message });
+  }
+
+  outcome(): Outcome {
+    const sorted = Float64Array.from(this.#latenciesMs).sort();
+    return {
+      requests: sorted.length,
+      perSecond: (1000 * sorted.length) / (performance.now() - this.#beganMs),
+      p50Ms: percentile(sorted, 0.5),
+      p99Ms: percentile(sorted, 0.99),
+      failures: this.#failures,
+    };
+  }
 }
 
 /** By the nearest rank; NaN where there are no values. */

@@ -38,7 +38,6 @@ export async function startEtcd(processes: Processes): Promise<System> {
       const page = { limit: pageLimit, keys_only: true };
       return ask("range", { key: encoded(`${folder}/${after}`), range_end: encoded(`${folder}0`), ...page });
     },
-    changeCount: undefined,
   };
 }
 

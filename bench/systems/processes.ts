@@ -17,10 +17,17 @@ export class Processes {
   }
 
   /** Starts a program with flags `--name=value`. What it prints goes to a file in the folder. */
-  start(command: string, args: readonly string[], flags: Readonly<Record<string, string | number>>): void {
+  start(
+    command: string,
+    args: readonly string[],
+    flags: Readonly<Record<string, string | number>>,
+    environment: Readonly<Record<string, string>> = {},
+  ): void {
     const log = openSync(join(this.folder, `${this.#children.length}.log`), "a");
     const given = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    this.#children.push(spawn(command, [...args, ...given], { stdio: ["ignore", log, log] }));
+    this.#children.push(
+      spawn(command, [...args, ...given], { stdio: ["ignore", log, log], env: { ...process.env, ...environment } }),
+    );
   }
 
   kill(): void {

@@ -42,6 +42,5 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
     deposit: (file, bytes) => requestOf("PUT", `/${file}?fsync=true`, {}, bytes),
     retrieve: (file) => requestOf("GET", `/${file}`, {}),
     list: (at, after) => requestOf("GET", `/${at}/?limit=${pageLimit}&lastFileName=${after}`, json),
-    changeCount: undefined,
   };
 }

@@ -3,7 +3,13 @@ import { setTimeout as delay } from "node:timers/promises";
 /** A request as it goes over the wire. */
 export type Request = readonly Uint8Array[];
 
-/** A system that keeps three synced copies of its files, in processes of its own on this machine. */
+export interface Part {
+  readonly bytes: Buffer;
+  /** In hex. */
+  readonly sha256: string;
+}
+
+/** A system that syncs its files before it responds, in processes of its own on this machine. */
 export interface System {
   readonly name: string;
   /** The URLs for clients. */
@@ -16,7 +22,11 @@ export interface System {
   /** The next thousand names of a folder. */
   readonly list: (folder: string, after: string) => Request;
   /** Undefined where the number of copies is not each file's own. */
-  readonly changeCount: ((name: string, replicas: number) => Request) | undefined;
+  readonly changeCount?: (name: string, replicas: number) => Request;
+  /** A multipart upload of S3, from its creation to its completion. */
+  readonly uploadInParts?: (name: string, parts: readonly Part[]) => Promise<void>;
+  /** Runs the system's own command for a folder of this machine. */
+  readonly putFolder?: (folder: string, prefix: string) => Promise<void>;
 }
 
 export const pageLimit = 1000;

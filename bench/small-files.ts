@@ -1,0 +1,19 @@
+import { randomBytes } from "node:crypto";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+const perFolder = 100;
+const [leastBytes, mostBytes] = [1024, 20 * 1024];
+
+/** Fills a folder with files of 1 to 20 KiB. @returns their paths in it. */
+export function makeSmallFiles(folder: string, count: number): readonly string[] {
+  const longAgo = new Date(Date.now() - 86_400_000); // what was changed just now is read twice
+  return Array.from({ length: count }, (_, at) => {
+    const name = `${Math.floor(at / perFolder)}/${at}.bin`;
+    if (at % perFolder === 0) mkdirSync(join(folder, name, ".."), { recursive: true });
+    const sizeBytes = leastBytes + Math.floor(Math.random() * (mostBytes - leastBytes));
+    writeFileSync(join(folder, name), randomBytes(sizeBytes));
+    utimesSync(join(folder, name), longAgo, longAgo);
+    return name;
+  });
+}

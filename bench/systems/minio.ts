@@ -1,0 +1,46 @@
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { freePorts } from "../../test/support/free-ports.ts";
+import type { Processes } from "./processes.ts";
+import { s3Requests } from "./s3.ts";
+import { answerOf, type System } from "./system.ts";
+
+/** Set inside the benchmark's own network namespace. */
+const addressVariable = "DEPOSITO_BENCH_ADDRESS";
+/** From the range for benchmarks (RFC 2544). */
+const namespaceAddress = "198.18.0.1";
+
+/**
+ * In a container, several MinIO nodes refuse loopback addresses. There this replaces the process with the same command in a network
+ * namespace of its own, whose loopback device has a second address. Nothing outside can reach it.
+ */
+export function ensureMinioAddress(): void {
+  const isContainer = ["/.dockerenv", "/run/.containerenv"].some((path) => existsSync(path));
+  if (!isContainer || process.env[addressVariable] !== undefined) return;
+  const script = `ip link set lo up && ip address add ${namespaceAddress}/32 dev lo && exec "$@"`;
+  const command = ["env", "unshare", "--map-root-user", "--net", "sh", "-c", script, "sh", ...process.argv];
+  process.execve?.("/usr/bin/env", command, { ...process.env, [addressVariable]: namespaceAddress });
+}
+
+/** Starts MinIO with one drive for each node. Three nodes keep two data shards and one parity shard, which is their default. */
+export async function startMinio(nodeCount: number, processes: Processes): Promise<System> {
+  const host = process.env[addressVariable] ?? "127.0.0.1";
+  const addresses = (await freePorts(nodeCount)).map((port) => `${host}:${port}`);
+  const s3 = addresses.map((address) => `http://${address}`);
+  const drives = s3.map((url, at) => `${nodeCount > 1 ? url : ""}${join(processes.folder, `drive-${at}`)}`);
+  const [clientId, secret] = ["bench", randomUUID()];
+  const environment = {
+    MINIO_ROOT_USER: clientId,
+    MINIO_ROOT_PASSWORD: secret,
+    MINIO_UPDATE: "off", // or it asks its makers for a newer release
+    MINIO_BROWSER: "off",
+    MINIO_CI_CD: "1", // or it refuses drives on the root file system
+  };
+  for (const address of addresses) {
+    const flags = [`--address=${address}`, `--certs-dir=${join(processes.folder, "certs")}`];
+    processes.start("minio", ["server", ...flags, ...drives], {}, environment);
+  }
+  for (const url of s3) await answerOf(`${url}/minio/health/cluster`);
+  return { name: "MinIO", pids: processes.pids, ...(await s3Requests({ s3, clientId, secret })) };
+}
