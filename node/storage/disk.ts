@@ -40,6 +40,8 @@ export interface StorageDisk {
   removeTree(path: string): Promise<void>;
   /** Replaces the file that has the new name. */
   rename(from: string, to: string): Promise<void>;
+  /** Gives a file a second name, which must be free. Not every file system can, and none across mounts. */
+  link(from: string, to: string): Promise<void>;
   /** Whether there was such a file. */
   unlink(path: string): Promise<boolean>;
   /** The room on the file system of `path`. */

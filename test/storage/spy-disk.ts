@@ -11,6 +11,7 @@ export type DiskOperation =
   | "sync-file"
   | "sync-directory"
   | "rename"
+  | "link"
   | "unlink"
   | "create-level"
   | "cut-level"
@@ -102,6 +103,7 @@ export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
     syncFile: (fd) => watch("sync-file", nameOf(fd), 0, () => inner.syncFile(fd)),
     syncDirectory: (fd) => watch("sync-directory", nameOf(fd), 0, () => inner.syncDirectory(fd)),
     rename: (from, to) => watch("rename", to, 0, () => inner.rename(from, to)),
+    link: (from, to) => watch("link", to, 0, () => inner.link(from, to)),
     unlink: (path) => watch("unlink", path, 0, () => inner.unlink(path)),
     createLevel: (path, memory) =>
       watch("create-level", path, 0, async () => watched(path, await inner.createLevel(path, memory))),

@@ -87,6 +87,18 @@ onEachDisk((newPlace) => {
     assert.deepEqual(await disk.names(path), []);
   });
 
+  test("disk: a linked file has two names, and keeps its bytes until both are gone", async () => {
+    const { path, disk } = await place();
+    const [one, other] = [join(path, "one"), join(path, "other")];
+    await refused("ENOENT", () => disk.link(one, other));
+    await putFile(disk, one, Buffer.from("22"));
+    await disk.link(one, other);
+    await refused("EEXIST", () => disk.link(one, other));
+    await disk.unlink(one);
+    assert.deepEqual(await disk.names(path), ["other"]);
+    assert.equal(await disk.sizeAt(other), 2);
+  });
+
   test("disk: directories are made where there is none, and removed with all in them", async () => {
     const { path, disk } = await place();
     const inner = join(path, "a", "b");

@@ -62,6 +62,7 @@ export const systemFiles: DiskFiles = {
   },
   removeTree: (path) => call((done) => fs.rm(path, { recursive: true, force: true }, done)),
   rename: (from, to) => call((done) => fs.rename(from, to, done)),
+  link: (from, to) => call((done) => fs.link(from, to, done)),
   async unlink(path) {
     const removed = await orMissing(call<true>((done) => fs.unlink(path, (error) => done(error, true))));
     return removed ?? false;

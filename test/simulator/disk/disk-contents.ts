@@ -53,6 +53,13 @@ export class DiskContents {
     this.usedBytes -= bytes;
   }
 
+  /** A thing has lost a name. Its room is free unless it has another. */
+  unnamed(thing: Thing): void {
+    if (thing.type === "directory") for (const [, inner] of thing) this.unnamed(inner);
+    else if (thing.type === "level" || !thing.wasLinked || this.contents().every((each) => each.thing !== thing))
+      this.giveRoom(sizeOf(thing));
+  }
+
   /** Every file and LevelDB that has a name, in the order of the names. */
   contents(): { readonly path: string; readonly thing: SimulatedFile | SimulatedLevel }[] {
     const found: { readonly path: string; readonly thing: SimulatedFile | SimulatedLevel }[] = [];
@@ -68,7 +75,10 @@ export class DiskContents {
 
   /** Counts anew what is taken. */
   measure(): void {
-    this.usedBytes = this.contents().reduce((sum, { thing }) => sum + sizeOf(thing), 0);
+    this.usedBytes = [...new Set(this.contents().map(({ thing }) => thing))].reduce(
+      (sum, thing) => sum + sizeOf(thing),
+      0,
+    );
   }
 }
 

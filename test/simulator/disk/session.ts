@@ -9,7 +9,7 @@ import {
   LevelLockedError,
   type StorageDisk,
 } from "../../../node/storage/disk.ts";
-import { type DiskContents, sizeOf } from "./disk-contents.ts";
+import type { DiskContents } from "./disk-contents.ts";
 import type { DiskEvents } from "./disk-events.ts";
 import { type ArmedFaults, systemError } from "./disk-faults.ts";
 import { type DiskLatency, type DiskWork, drawLatency } from "./disk-latency.ts";
@@ -199,9 +199,23 @@ export class Session implements StorageDisk {
       const thing = source.directory.get(source.name);
       if (thing === undefined) throw systemError("ENOENT", from);
       const replaced = target.directory.get(target.name);
-      if (replaced !== undefined) platter.giveRoom(sizeOf(replaced));
       target.directory.set(target.name, thing);
       source.directory.set(source.name, undefined);
+      if (replaced !== undefined) platter.unnamed(replaced);
+    });
+  }
+
+  link(from: string, to: string): Promise<void> {
+    return this.change("names", () => {
+      const { platter } = this.machine;
+      const thing = platter.at(from);
+      const { directory, name } = platter.place(to);
+      if (thing === undefined) throw systemError("ENOENT", from);
+      if (thing.type !== "file") throw systemError("EPERM", from);
+      if (directory.get(name) !== undefined) throw systemError("EEXIST", to);
+      this.#requireRoom(to);
+      thing.wasLinked = true;
+      directory.set(name, thing);
     });
   }
 
@@ -324,8 +338,8 @@ export class Session implements StorageDisk {
     const { platter } = this.machine;
     const { directory, name } = platter.place(path);
     const thing = directory.get(name);
-    if (thing !== undefined) platter.giveRoom(sizeOf(thing));
     directory.set(name, undefined);
+    if (thing !== undefined) platter.unnamed(thing);
   }
 
   /** @throws what the system says */

@@ -171,6 +171,13 @@ export class SimulatedDisk {
     }));
   }
 
+  /** Whether the file is linked under another name as well. */
+  hasOtherName(path: string): boolean {
+    const { platter } = this.#machine;
+    const file = platter.at(path);
+    return platter.contents().some((each) => each.thing === file && each.path !== path);
+  }
+
   /** Paths of the LevelDBs in a folder whose names begin with `prefix`, in their order. */
   levelsIn(folder: string, prefix: string): readonly string[] {
     return this.#thingsIn(folder, "level").filter((path) => path.startsWith(`${folder}/${prefix}`));

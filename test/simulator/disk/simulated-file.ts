@@ -27,6 +27,8 @@ export interface FileLoss {
  */
 export class SimulatedFile {
   readonly type = "file";
+  /** Whether it may have several names. */
+  wasLinked = false;
   #bytes = Buffer.alloc(0);
   #size = 0;
   #layers: Unsynced[] = [];
