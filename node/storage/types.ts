@@ -190,6 +190,13 @@ export interface BlobStore {
    */
   stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: boolean): Promise<BlobWriter>;
   /**
+   * Stages a new blob whose bytes lie on this disk already. Older releases cannot read it.
+   * @throws {DepositoError} `not-enough-space`; `internal-error` where something of that id is here.
+   */
+  stageLinked(blobId: BlobId): Promise<LinkingWriter>;
+  /** Blobs of at most this size share files. */
+  readonly smallBytes: number;
+  /**
    * Stages and commits many small blobs with as few syncs as it takes; one result each, in order.
    * @throws {DepositoError} `not-enough-space`: then none of them is kept.
    */
@@ -273,6 +280,26 @@ export interface BlobWriter {
   commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob>;
   /** Removes what was staged; may be called at any time, also twice, also after `commit` (then it does nothing). */
   cancel(): Promise<void>;
+}
+
+/** Bytes of a file that are synced, and never change. */
+export interface FileExtent {
+  readonly path: string;
+  readonly offsetBytes: number;
+  readonly sizeBytes: number;
+}
+
+/** Makes a blob of hard links. It sees every byte, for the checksums, and writes only those that no link covers. */
+export interface LinkingWriter extends BlobWriter {
+  /** The next bytes given to `write` are those of the extent. False where the file system cannot link it: they are written then. */
+  link(extent: FileExtent): Promise<boolean>;
+  /**
+   * Appends a blob of this store, verified. `onChunk` is awaited for each chunk, before one that `isCopied` is written.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`, and what `onChunk` throws.
+   */
+  append(part: BlobFacts, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void>;
+  /** Ends the bytes, and returns their checksum by `BlockTable`. `commit` needs that of the bytes that were hashed. */
+  finish(): number;
 }
 
 export interface BlobReader {

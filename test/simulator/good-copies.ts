@@ -1,5 +1,5 @@
 import type { BlobId } from "../../node/base/ids.ts";
-import { isIntact } from "../support/encoded-replica.ts";
+import { extentsOf, inOneFile, isIntact } from "../support/encoded-replica.ts";
 import { indexKeyOf, isCovered, lastRecordOf, removedIn } from "../support/segment-records.ts";
 import type { SimulatedDisk } from "./disk/simulated-disk.ts";
 
@@ -30,8 +30,10 @@ export function goodCopyOn(
   { without, removed }: Except = {},
 ): CopyPlace | undefined {
   const path = `${folder}/blobs/${blobId.slice(0, 2)}/${blobId}`;
-  const bytes = path === without ? undefined : disk.visibleFile(path);
-  if (bytes !== undefined && isIntact(bytes)) return { path, offsetBytes: 0, lengthBytes: bytes.length };
+  const read = (file: string) => (file === without ? undefined : disk.visibleFile(file));
+  const bytes = read(path);
+  if (bytes !== undefined && isIntact(inOneFile(bytes, (name) => read(`${path}.links/${name}`))))
+    return { path, offsetBytes: 0, lengthBytes: bytes.length };
   const key = indexKeyOf(blobId);
   const removal = removedIn(key, disk.rowOf(`${folder}/segment-index`, key));
   for (const segment of disk.filesIn(`${folder}/segments`).toReversed()) {
@@ -44,6 +46,28 @@ export function goodCopyOn(
     return isIntact(content.subarray(offsetBytes, offsetBytes + lengthBytes)) ? place : undefined;
   }
   return undefined;
+}
+
+/** Where the bytes of the linked copy at `path` lie; none for any other copy. */
+export function extentPlaces(disk: SimulatedDisk, path: string): readonly CopyPlace[] {
+  const extents = extentsOf(disk.visibleFile(path) ?? Buffer.alloc(0)) ?? [];
+  return extents.map(({ name, ...bytes }) => ({ path: `${path}.links/${name}`, ...bytes }));
+}
+
+/** Whether a copy in a file of its own outlives a power cut, with the extents of a linked one. */
+export function isDurableCopy(disk: SimulatedDisk, path: string): boolean {
+  const isDurable = ({ path: file, offsetBytes, lengthBytes }: CopyPlace) => {
+    const [durable, visible] = [disk.durableFile(file), disk.visibleFile(file)].map((bytes) =>
+      bytes?.subarray(offsetBytes, offsetBytes + lengthBytes),
+    );
+    return durable?.length === lengthBytes && visible?.equals(durable) === true;
+  };
+  return disk.isDurable(path) && extentPlaces(disk, path).every(isDurable);
+}
+
+/** The blob that a file below `blobs/` belongs to. */
+export function blobOfFile(path: string): BlobId {
+  return /([^/]*?)(?:\.links\/[^/]*)?$/.exec(path)?.[1] as BlobId;
 }
 
 export function placeKey({ path, offsetBytes }: CopyPlace): string {

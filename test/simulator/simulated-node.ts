@@ -13,7 +13,7 @@ import { isIntact } from "../support/encoded-replica.ts";
 import { blobsIn, holdsWhole, indexKeyOf, isCovered, lastRecordOf, removedIn } from "../support/segment-records.ts";
 import { SimulatedDisk } from "./disk/simulated-disk.ts";
 import { pageBytes } from "./disk/simulated-file.ts";
-import { type CopyPlace, goodCopyOn, placeKey } from "./good-copies.ts";
+import { blobOfFile, type CopyPlace, extentPlaces, goodCopyOn, isDurableCopy, placeKey } from "./good-copies.ts";
 import { networkOf } from "./network/network.ts";
 import { chanceOf, SeededChance } from "./seeded-chance.ts";
 import { SimulatedProcess } from "./simulated-process.ts";
@@ -206,8 +206,12 @@ export class SimulatedNode {
 
   /** Flips a bit of the good copy that lies here. */
   rot(blobId: BlobId, random: SeededChance): void {
-    const place = this.#goodCopy(blobId);
-    if (place === undefined) return;
+    const own = this.#goodCopy(blobId);
+    if (own === undefined) return;
+    const extents = extentPlaces(this.#disk, own.path);
+    const place = extents.length === 0 ? own : random.pick([own, ...extents]);
+    // It may be the last good copy of another blob, too.
+    if (this.#disk.hasOtherName(place.path)) return;
     this.#disk.flip(place.path, place.offsetBytes + random.int(place.lengthBytes), random.int(8));
     this.#rotten.add(blobId);
     this.#world.trace.note("rot", this.id, blobId);
@@ -217,7 +221,7 @@ export class SimulatedNode {
   hasDurably(blobId: BlobId): boolean {
     if (this.isDamaged || this.#rotten.has(blobId)) return true;
     return this.#disk.hasAnywhere(() => {
-      if (this.#disk.isDurable(`/${this.id}/blobs/${blobId.slice(0, 2)}/${blobId}`)) return true;
+      if (isDurableCopy(this.#disk, `/${this.id}/blobs/${blobId.slice(0, 2)}/${blobId}`)) return true;
       const segments = this.#disk.filesIn(`/${this.id}/segments`).toReversed();
       return segments.some((path) => holdsWhole(this.#disk.durableFile(path) ?? Buffer.alloc(0), blobId));
     });
@@ -257,7 +261,7 @@ export class SimulatedNode {
       .map(({ path }) => path)
       .filter((path) => {
         if (path.startsWith(`/${this.id}/blobs/stage/`)) return true;
-        return path.startsWith(`/${this.id}/blobs/`) && !isNamed(path.slice(path.lastIndexOf("/") + 1) as BlobId);
+        return path.startsWith(`/${this.id}/blobs/`) && !isNamed(blobOfFile(path));
       });
     return [...files, ...small];
   }
@@ -284,8 +288,7 @@ export class SimulatedNode {
   }
 
   #removes(path: string): void {
-    if (path.startsWith(`/${this.id}/blobs/`))
-      this.#destroys([path.slice(path.lastIndexOf("/") + 1)], `removing ${path}`, path);
+    if (path.startsWith(`/${this.id}/blobs/`)) this.#destroys([blobOfFile(path)], `removing ${path}`, path);
     if (!path.startsWith(`/${this.id}/segments/`)) return;
     const bytes = this.#disk.visibleFile(path) ?? Buffer.alloc(0);
     this.#destroys(blobsIn([{ path, bytes }]).keys(), `removing ${path}`, path);

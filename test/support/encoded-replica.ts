@@ -33,3 +33,37 @@ export function isIntact(encoded: Buffer): boolean {
     createHash("sha256").update(plain).digest("hex") === facts.sha256
   );
 }
+
+/** Bytes of a linked replica, in a file of its folder. The format is drawn in node/storage/blobs/linked-format.ts. */
+export interface LinkedExtent {
+  readonly name: string;
+  readonly offsetBytes: number;
+  readonly lengthBytes: number;
+}
+
+/** What the file of a linked replica lists; undefined for any other file. */
+export function extentsOf(encoded: Buffer): readonly LinkedExtent[] | undefined {
+  const facts = headerFacts(encoded);
+  if (facts === undefined || encoded.readUInt32BE(8) !== 2) return undefined;
+  const extents: LinkedExtent[] = [];
+  for (let at = tableEnd(facts); at + 12 <= encoded.length; at += 12) {
+    const [start, offsetBytes] = [Number(encoded.readBigUInt64BE(at)), encoded.readUInt32BE(at + 8)];
+    const end = at + 24 <= encoded.length ? Number(encoded.readBigUInt64BE(at + 12)) : facts.sizeBytes;
+    extents.push({ name: `${start}.${offsetBytes}`, offsetBytes, lengthBytes: end - start });
+  }
+  return extents;
+}
+
+/** A replica in one piece, as `isIntact` takes it. `read` gives a file in the folder of a linked one. */
+export function inOneFile(encoded: Buffer, read: (name: string) => Buffer | undefined): Buffer {
+  const [facts, extents] = [headerFacts(encoded), extentsOf(encoded)];
+  if (facts === undefined || extents === undefined) return encoded;
+  const plain = extents.flatMap(
+    ({ name, offsetBytes, lengthBytes }) => read(name)?.subarray(offsetBytes, offsetBytes + lengthBytes) ?? [],
+  );
+  return Buffer.concat([encoded.subarray(0, headerBytes), ...plain, encoded.subarray(headerBytes, tableEnd(facts))]);
+}
+
+function tableEnd({ sizeBytes }: HeaderFacts): number {
+  return headerBytes + 4 * Math.ceil(sizeBytes / blockBytes);
+}

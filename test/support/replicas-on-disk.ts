@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { appendFileSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { cp, mkdtemp, open, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -15,7 +15,7 @@ import {
 import { layoutOf } from "../../node/storage/layout.ts";
 import type { StoredBlob } from "../../node/storage/types.ts";
 import { damage } from "./disk-faults.ts";
-import { type HeaderFacts, headerBytes, headerFacts, isIntact } from "./encoded-replica.ts";
+import { type HeaderFacts, headerBytes, headerFacts, inOneFile, isIntact } from "./encoded-replica.ts";
 import { blobsIn, isCovered, type RemovedBlob, removedIn } from "./segment-records.ts";
 
 // The one place in the tests that knows how replicas lie in a data directory, be its node up or down:
@@ -23,6 +23,7 @@ import { blobsIn, isCovered, type RemovedBlob, removedIn } from "./segment-recor
 //   segments/<number>                           small ones, many to a file (segment-records.ts)
 //   segment-index/                              which of those were removed
 //   blobs/<first two digits of the id>/<id>     a file for each of the others
+//   blobs/<the same>/<id>.links/                the bytes of one that was uploaded in parts
 //
 // What counts is what lies on the disk: the store is not asked.
 
@@ -68,7 +69,7 @@ async function betweenRewrites<T>(dataDir: string, look: () => Promise<T>): Prom
 }
 
 async function placesNow(dataDir: string): Promise<readonly PlacedReplica[]> {
-  const paths = await filesBelow(layoutOf(dataDir).blobs);
+  const paths = (await filesBelow(layoutOf(dataDir).blobs)).filter((path) => !path.includes(".links/"));
   const placed = paths.map(async (path) => {
     const file = await unlessGone(stat(path));
     const place = { path, offsetBytes: 0, lengthBytes: file?.size ?? 0 };
@@ -154,7 +155,11 @@ export async function readReplica({ blobId, place }: PlacedReplica): Promise<Rep
   const encoded = await readEncoded(place);
   const facts = encoded === undefined ? undefined : headerFacts(encoded);
   if (encoded === undefined || facts === undefined) return undefined;
-  return { blobId, place, ...facts, intact: isIntact(encoded) };
+  const readExtent = (name: string) => {
+    const path = join(`${place.path}.links`, name);
+    return existsSync(path) ? readFileSync(path) : undefined;
+  };
+  return { blobId, place, ...facts, intact: isIntact(inOneFile(encoded, readExtent)) };
 }
 
 /** What the visible replicas of a node take. */

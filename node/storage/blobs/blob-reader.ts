@@ -1,11 +1,9 @@
 import { crc32 } from "node:zlib";
 import { sizeOfAll } from "../../base/chunks.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { type StorageDisk, systemCode } from "../disk.ts";
-import { readFailure } from "../disk-errors.ts";
 import type { BlobReader, StoredBlob } from "../types.ts";
+import { type BlobFile, damaged, lengthOf, openPath, readExactly } from "./blob-file.ts";
 import { blocksPerChunk, type ChunkBuffers } from "./chunk-buffers.ts";
 import {
   BlockChecksums,
@@ -15,20 +13,14 @@ import {
   crcOffset,
   decodeHeader,
   fileBytes,
+  findHeader,
   type Header,
   headerBytes,
+  isLinked,
   ownFile,
   type Spot,
 } from "./format.ts";
-
-/** The file of one blob. */
-export interface BlobFile {
-  readonly blobId: BlobId;
-  readonly path: string;
-  readonly disk: StorageDisk;
-  /** Told once of each read that failed: `blob-damaged` or `storage-unreadable`. */
-  readonly onFailure: (error: DepositoError) => void;
-}
+import { linkedContent } from "./linked-reader.ts";
 
 /** What a reader reads: a file, or a record of a segment that is in memory. */
 export interface BlobContent {
@@ -194,8 +186,11 @@ export function openFile(file: BlobFile): Promise<BlobContent> {
   return withFile(file, async (fd, length) => {
     const { blobId, disk, onFailure } = file;
     const close = () => disk.close(fd);
-    if (length <= fileBytes(chunkBytes)) return wholeContent(file, await readExactly(file, fd, 0, length), { close });
-    const header = decodeHeader(await readExactly(file, fd, 0, headerBytes), blobId, length);
+    const isSmall = length <= fileBytes(chunkBytes);
+    const head = await readExactly(file, fd, 0, isSmall ? length : headerBytes);
+    if (isLinked(head)) return await linkedContent(file, fd, decodeHeader(head, blobId, length), length);
+    if (isSmall) return wholeContent(file, head, { close });
+    const header = decodeHeader(head, blobId, length);
     return { header, close, onFailure, bytes: (...which) => readExactly(file, fd, ...which) };
   });
 }
@@ -223,6 +218,15 @@ export function readHeader(options: BlobFile): Promise<StoredBlob> {
     const { blob } = decodeHeader(head, options.blobId, length);
     options.disk.close(fd);
     return blob;
+  });
+}
+
+/** Whether the file is known to hold its blob's bytes itself. @throws {DepositoError} `blob-not-found`, `storage-unreadable` */
+export function isPlainFile(file: BlobFile): Promise<boolean> {
+  return withFile(file, async (fd, length) => {
+    const head = await readExactly(file, fd, 0, Math.min(length, headerBytes));
+    file.disk.close(fd);
+    return findHeader(head, ownFile) !== undefined;
   });
 }
 
@@ -257,43 +261,4 @@ export function isFailedRead(error: unknown): error is DepositoError {
   return hasCode(error, "blob-damaged") || hasCode(error, "storage-unreadable");
 }
 
-async function openPath({ blobId, path, disk }: BlobFile): Promise<number> {
-  try {
-    return await disk.open(path, "read");
-  } catch (error) {
-    if (systemCode(error) === "ENOENT") throw new DepositoError("blob-not-found", `no blob ${blobId} here`);
-    throw readFailure(`blob ${blobId}`, error, "blob-damaged");
-  }
-}
-
-function lengthOf({ blobId, disk }: BlobFile, fd: number): number {
-  try {
-    return disk.sizeOf(fd);
-  } catch (error) {
-    throw readFailure(`blob ${blobId}`, error, "blob-damaged");
-  }
-}
-
-async function readExactly(
-  { blobId, disk }: BlobFile,
-  fd: number,
-  position: number,
-  length: number,
-  buffer: Buffer = Buffer.allocUnsafeSlow(length),
-): Promise<Buffer> {
-  const into = buffer.subarray(0, length);
-  let got: number;
-  try {
-    got = await disk.read(fd, into, position);
-  } catch (error) {
-    throw readFailure(`blob ${blobId}`, error, "blob-damaged");
-  }
-  if (got < length) throw damaged(blobId, `its file ended ${length - got} bytes early`);
-  return into;
-}
-
 const noCrcs = Buffer.alloc(0);
-
-function damaged(blobId: BlobId, why: string): DepositoError {
-  return new DepositoError("blob-damaged", `blob ${blobId}: ${why}`);
-}

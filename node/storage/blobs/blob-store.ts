@@ -13,14 +13,28 @@ import { atOnce, type Pace } from "../../base/spare-time.ts";
 import type { StorageDisk } from "../disk.ts";
 import { FailStop } from "../fail-stop.ts";
 import { layoutOf } from "../layout.ts";
-import type { BlobReader, BlobStore, BlobWriter, Collected, SmallBlob, StoredBlob, StoreResult } from "../types.ts";
+import type {
+  BlobReader,
+  BlobStore,
+  BlobWriter,
+  Collected,
+  LinkingWriter,
+  SmallBlob,
+  StoredBlob,
+  StoreResult,
+} from "../types.ts";
 import { BlobCount } from "./blob-count.ts";
+import type { BlobFile } from "./blob-file.ts";
 import { type BlobMetrics, createBlobMetrics, noteFailedRead, showUsage } from "./blob-metrics.ts";
-import { type BlobFile, openFile, readHeader, readUnchecked, VerifyingReader } from "./blob-reader.ts";
+import { isPlainFile, readHeader, readUnchecked, VerifyingReader } from "./blob-reader.ts";
 import { FileBlobWriter } from "./blob-writer.ts";
+import { ChunkBuffers } from "./chunk-buffers.ts";
 import { awayError, refuseMissing, requireFolders } from "./folders.ts";
 import { HeldBack } from "./held-back.ts";
+import { readUncheckedExtents } from "./linked-reader.ts";
+import { LinkedBlobWriter } from "./linked-writer.ts";
 import { mergedIds } from "./merged-ids.ts";
+import { storeMixed } from "./mixed-store.ts";
 import { inParallel } from "./parallel.ts";
 import { type SegmentTuning, segmentTuningFor } from "./segment-tuning.ts";
 import { lower, Segments } from "./segments.ts";
@@ -51,8 +65,6 @@ export interface BlobStoreOptions {
 
 const usualMemoryBytes = 64 << 20;
 const parallelHeaderReads = 8;
-/** Written and synced at the same time; libuv's thread pool may allow fewer. */
-const parallelStages = 32;
 const saltBytes = 16;
 
 /**
@@ -60,6 +72,7 @@ const saltBytes = 16;
  *
  *   small ──► segments.ts: many to a file, one write and one sync for all that wait
  *   large ──► shelves.ts: a file each; stage ──► bytes, table, header ──► fdatasync ──► rename ──► fsync of the shelf
+ *             linked-writer.ts: or hard links to files that have the bytes already, and a file that lists them
  *
  * Reading looks into the segments first. A blob that was stored when other sizes were small is found where it lies, and
  * whatever takes its place there stands for it from then on.
@@ -68,7 +81,8 @@ const saltBytes = 16;
  */
 export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStoreOnDisk> {
   const { dataDir, boots, disk, logger, clock, chance = systemChance, pace = atOnce } = options;
-  const heldBack = new HeldBack(options.memory ?? new SharedPlaces(usualMemoryBytes));
+  const memory = options.memory ?? new SharedPlaces(usualMemoryBytes);
+  const [heldBack, buffers] = [new HeldBack(memory), new ChunkBuffers(memory)];
   const failStop = new FailStop();
   const metrics = createBlobMetrics(options.metrics);
   const tuning: SegmentTuning = { ...segmentTuningFor(defaultMinFreeBytes), ...options.segments };
@@ -90,7 +104,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     pace,
   });
   const smallBytes = tuning.limitBytes;
-  const parts = { ...shared, segments, shelves, logger, numbers, stage: layout.stage, smallBytes, heldBack };
+  const parts = { ...shared, segments, shelves, logger, numbers, stage: layout.stage, smallBytes, heldBack, buffers };
   if (options.makesMissingFolders !== true && (await segments.areAway())) {
     await Promise.all([segments.close(), shelves.close()]);
     throw awayError(layout.segments, layout);
@@ -113,6 +127,7 @@ interface Parts {
   readonly metrics: BlobMetrics;
   readonly numbers: StagedNumbers;
   readonly heldBack: HeldBack;
+  readonly buffers: ChunkBuffers;
 }
 
 /** See `openBlobStore`. */
@@ -151,12 +166,30 @@ export class BlobStoreOnDisk implements BlobStore {
     });
   }
 
+  stageLinked(blobId: BlobId): Promise<LinkingWriter> {
+    return this.#call(async () => {
+      await this.#parts.numbers.ready();
+      const writer = await LinkedBlobWriter.open({
+        ...this.#writerOptions(blobId),
+        fileOf: (part) => this.#file(part),
+        openPart: (part) => this.open(part),
+        onEnd: (ended) => this.#writers.delete(ended),
+      });
+      this.#writers.add(writer);
+      return writer;
+    });
+  }
+
+  get smallBytes(): number {
+    return this.#parts.smallBytes;
+  }
+
   store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     return this.#call(async () => {
       const { segments, smallBytes, numbers } = this.#parts;
       await numbers.ready();
       if (blobs.every(({ facts }) => facts.sizeBytes <= smallBytes)) return await segments.store(blobs);
-      return await this.#storeMixed(blobs);
+      return await storeMixed({ segments, smallBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
     });
   }
 
@@ -169,7 +202,10 @@ export class BlobStoreOnDisk implements BlobStore {
       const small = await this.#parts.segments.unchecked(blobId);
       if (small !== undefined) return small.subarray(start, start + length);
       const onMissing = (error: unknown) => refuseMissing(error, this.#parts);
-      return await readUnchecked(this.#file(blobId), start, length).catch(onMissing);
+      const file = this.#file(blobId);
+      const isPlain = await isPlainFile(file).catch(onMissing);
+      const linked = isPlain ? undefined : await readUncheckedExtents(file, start, length);
+      return linked ?? (await readUnchecked(file, start, length).catch(onMissing));
     });
   }
 
@@ -258,22 +294,22 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   async #stage(blobId: BlobId, hasChecksum = false): Promise<FileBlobWriter> {
-    const { shelves, disk, failStop, metrics, numbers, heldBack } = this.#parts;
-    const writer = await FileBlobWriter.open({
-      blobId,
-      hasChecksum,
-      stagePath: this.#newStagePath(blobId),
-      shelf: shelves.of(blobId),
-      disk,
-      failStop,
-      metrics,
-      heldBack,
-      nextStaged: () => numbers.next(),
-      onPublished: (published) => this.#forgetSmall(published),
-      onEnd: (ended) => this.#writers.delete(ended),
-    });
+    const onEnd = (ended: BlobWriter) => this.#writers.delete(ended);
+    const writer = await FileBlobWriter.open({ ...this.#writerOptions(blobId), hasChecksum, onEnd });
     this.#writers.add(writer);
     return writer;
+  }
+
+  #writerOptions(blobId: BlobId) {
+    const { shelves, stage, numbers } = this.#parts;
+    return {
+      ...this.#parts,
+      blobId,
+      stagePath: join(stage, `${blobId}.${this.#stages++}`),
+      shelf: shelves.of(blobId),
+      nextStaged: () => numbers.next(),
+      onPublished: (published: BlobId) => this.#forgetSmall(published),
+    };
   }
 
   /** What was stored in a segment when its size was small must not stand before the file that takes its place. */
@@ -289,37 +325,12 @@ export class BlobStoreOnDisk implements BlobStore {
     return stored;
   }
 
-  /** Large ones are staged and synced first, and published last: until then none of all need be kept. */
-  async #storeMixed(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
-    const { segments, smallBytes } = this.#parts;
-    const sealed = new Map<SmallBlob, { readonly writer: FileBlobWriter; readonly result: StoreResult }>();
-    try {
-      const large = blobs.filter(({ facts }) => facts.sizeBytes > smallBytes);
-      await inParallel(large, parallelStages, async (blob) => sealed.set(blob, await this.#seal(blob)));
-      const small = [...(await segments.store(blobs.filter((blob) => !sealed.has(blob))))];
-      const whole = sealed.values().flatMap(({ writer, result }) => ("failed" in result ? [] : [{ writer, result }]));
-      await Promise.all(whole.map(({ writer, result }) => writer.publish(result)));
-      return blobs.map((blob) => sealed.get(blob)?.result ?? (small.shift() as StoreResult));
-    } finally {
-      for (const { writer } of sealed.values()) await writer.cancel();
-    }
-  }
-
-  async #seal({ facts, bytes }: SmallBlob) {
-    const writer = await this.#stage(facts.blobId);
-    try {
-      return { writer, result: await writer.seal(bytes, facts) };
-    } catch (error) {
-      if (!hasCode(error, "digest-mismatch") && !hasCode(error, "size-mismatch")) throw error;
-      return { writer, result: { failed: "digest-mismatch" } as const };
-    }
-  }
-
   async #open(blobId: BlobId): Promise<BlobReader> {
     const file = this.#file(blobId);
-    const { segments } = this.#parts;
+    const { segments, shelves } = this.#parts;
     const onMissing = (error: unknown) => refuseMissing(error, this.#parts);
-    const content = (await segments.open(blobId, file.onFailure)) ?? (await openFile(file).catch(onMissing));
+    const content =
+      (await segments.open(blobId, file.onFailure)) ?? (await shelves.of(blobId).links.open(file).catch(onMissing));
     const reader = new VerifyingReader(content, (closed) => this.#readers.delete(closed));
     this.#readers.add(reader);
     return reader;
@@ -374,10 +385,6 @@ export class BlobStoreOnDisk implements BlobStore {
     } finally {
       this.#underWay.delete(running);
     }
-  }
-
-  #newStagePath(blobId: BlobId): string {
-    return join(this.#parts.stage, `${blobId}.${this.#stages++}`);
   }
 }
 

@@ -23,6 +23,8 @@ import type { StoredBlob } from "../types.ts";
  * The CRC of block i starts from the CRC of (blob id, i): right bytes in the wrong place, of this blob or another, do not
  * match. The header stands first so that a small blob is one read, and is written last, when size and digest are known. The
  * spot does for whole records what the CRCs do for blocks: one that lies elsewhere than it was written to is none.
+ *
+ * The format version is 1. A file of version 2 has no plain bytes, and says where they lie instead (`linked-format.ts`).
  */
 export const headerBytes = 128;
 /** What one CRC covers; the last block of a blob may be shorter. */
@@ -31,6 +33,9 @@ export const blockBytes = 65_536;
 const magic = Buffer.from("deposito", "latin1");
 const magicStart = magic.readUInt32BE();
 const formatVersion = 1;
+const linkedVersion = 2;
+/** What one extent takes in the file of a linked blob. */
+export const extentBytes = 12;
 /** What one entry of the CRC table takes. */
 export const crcBytes = 4;
 
@@ -77,6 +82,23 @@ export function encodeHeader(header: Header): Buffer {
   return into;
 }
 
+export function encodeLinkedHeader(header: Header): Buffer {
+  const into = encodeHeader(header);
+  into.writeUInt32BE(linkedVersion, 8);
+  into.writeUInt32BE(crc32(into.subarray(0, 124)), 124);
+  return into;
+}
+
+/** Whether a file that begins so claims to be that of a linked blob. */
+export function isLinked(head: Buffer): boolean {
+  return head.length >= headerBytes && head.readUInt32BE(8) === linkedVersion;
+}
+
+/** Where the extents begin in the file of a linked blob of `sizeBytes`. */
+export function extentsOffset(sizeBytes: number): number {
+  return fileBytes(sizeBytes) - sizeBytes;
+}
+
 /** Writes a header over the first bytes of `into`. */
 export function writeHeader(into: Buffer, { blob, tableCrc }: Header, { salt, offset }: Spot): void {
   invariant(Number.isSafeInteger(blob.sizeBytes) && blob.sizeBytes >= 0, () => `blob size ${blob.sizeBytes}`);
@@ -103,13 +125,18 @@ export function decodeHeader(header: Buffer, blobId: BlobId, length: number, spo
   if (header.length < headerBytes) throw damaged(`its file has only ${length} bytes`);
   if (header.readUInt32BE(124) !== crc32(header.subarray(0, 124))) throw damaged("the header's checksum is wrong");
   if (!header.subarray(0, 8).equals(magic)) throw damaged("its file is not a blob");
-  if (header.readUInt32BE(8) !== formatVersion || header.readUInt32BE(12) !== blockBytes)
+  if ((header.readUInt32BE(8) !== formatVersion && !isLinked(header)) || header.readUInt32BE(12) !== blockBytes)
     throw damaged(`unknown format version ${header.readUInt32BE(8)}, blocks of ${header.readUInt32BE(12)}`);
   if (!standsAt(header, spot)) throw damaged("it was written for another place");
   const found = headerOf(header);
   if (found.blob.blobId !== blobId) throw damaged("its file holds another blob");
   const { sizeBytes } = found.blob;
-  if (length !== fileBytes(sizeBytes)) throw damaged(`its file has ${length} bytes instead of ${fileBytes(sizeBytes)}`);
+  if (isLinked(header)) {
+    const listBytes = length - extentsOffset(sizeBytes);
+    if (listBytes <= 0 || listBytes % extentBytes !== 0) throw damaged("its list of extents is cut off");
+  } else if (length !== fileBytes(sizeBytes)) {
+    throw damaged(`its file has ${length} bytes instead of ${fileBytes(sizeBytes)}`);
+  }
   return found;
 }
 

@@ -9,6 +9,7 @@ import type { Collected } from "../types.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
 import { readHeader } from "./blob-reader.ts";
 import { plainBytes } from "./format.ts";
+import { LinkFolders, ownerOfFolder } from "./link-folders.ts";
 import { inParallel } from "./parallel.ts";
 import { guardStage } from "./stage-errors.ts";
 
@@ -51,6 +52,8 @@ const maxHeadless = 1024;
  * rounds: a change of one that was not counted yet counts it in its stead, so that the sum is exact.
  */
 export class Shelf {
+  /** The folders of the linked blobs here. */
+  readonly links: LinkFolders;
   readonly #options: ShelfOptions;
   /**
    * Undefined: no such directory yet. Held open for the life of the store: an error of the background writeback is
@@ -59,6 +62,8 @@ export class Shelf {
   #directory: number | undefined;
   #preparing: Promise<void> | undefined;
   #waiting: Turn[] = [];
+  /** Blobs that the change in progress has removed or replaced, and that may have a folder. */
+  readonly #unlinked: BlobId[] = [];
   #running = false;
   #rounds: Promise<void> = Promise.resolve();
   /** Blobs whose header does not tell any more when they were staged, and a number that they were not staged after. */
@@ -67,12 +72,15 @@ export class Shelf {
   #counted = true;
   /** Blobs that were there when the count began, and still are to be counted. */
   #uncounted: Set<BlobId> | undefined;
+  /** Those of them that had a folder then. */
+  #foldersAtStart: ReadonlySet<BlobId> = new Set();
   #files = 0;
   #bytes = 0;
   #smallFiles = 0;
 
   constructor(options: ShelfOptions) {
     this.#options = options;
+    this.links = new LinkFolders({ ...options, settled: () => this.settled() });
   }
 
   /** Opens and syncs the directory that an earlier run has made. */
@@ -101,13 +109,13 @@ export class Shelf {
   }
 
   /** Makes sealed stages visible, replacing blobs of the same id; resolves once that is durable. */
-  publish(stages: readonly SealedStage[]): Promise<void> {
+  async publish(stages: readonly SealedStage[]): Promise<void> {
     const { disk, failStop, metrics, path: shelfPath } = this.#options;
     invariant(this.#directory !== undefined, () => `${shelfPath} was not prepared`);
-    return this.#inRound(async () => {
+    await this.#changeNames(async () => {
       for (const stage of stages) {
         const path = this.pathOf(stage.blobId);
-        const replaced = await this.#lengthOf(stage.blobId);
+        const replaced = await this.#sizeBeforeChange(stage.blobId);
         const isCounted = this.#takeFromCount(stage.blobId);
         await failStop.guard("renaming a stage", () => disk.rename(stage.stagePath, path));
         this.#headless.delete(stage.blobId);
@@ -118,6 +126,11 @@ export class Shelf {
     });
   }
 
+  /** Makes the name of a new folder durable. */
+  syncNames(): Promise<void> {
+    return this.#inRound(async () => true);
+  }
+
   /** Resolves once every name that can be seen now is durable. */
   settled(): Promise<void> {
     return this.#inRound(async () => false);
@@ -126,7 +139,7 @@ export class Shelf {
   /** Removes blobs; resolves once that is durable, also for those that another call removed a moment ago. */
   async remove(blobIds: readonly BlobId[]): Promise<void> {
     if (this.#directory === undefined) return;
-    await this.#inRound(async () => {
+    await this.#changeNames(async () => {
       for (const blobId of blobIds) await this.#remove(blobId);
       return true;
     });
@@ -135,7 +148,7 @@ export class Shelf {
   /** Removes those staged at `upTo` or before; `lastStaged` is the highest number given up to now. */
   async collect(blobIds: readonly BlobId[], upTo: Staged, lastStaged: () => Staged): Promise<Collected> {
     const collected = { files: 0, bytes: 0, lowestLeft: undefined as Staged | undefined };
-    await this.#inRound(async () => {
+    await this.#changeNames(async () => {
       for (const blobId of blobIds) {
         const found = await this.#stagedAt(blobId, lastStaged);
         if (found === undefined) continue;
@@ -162,14 +175,16 @@ export class Shelf {
     await inParallel([...uncounted], 2, async (blobId) => {
       if (stopped() || !uncounted.has(blobId)) return;
       try {
-        const lengthBytes = await this.#options.disk.sizeAt(this.pathOf(blobId));
+        const sizeBytes = await this.#sizeOf(blobId, this.#foldersAtStart.has(blobId));
         // Else it was changed meanwhile.
-        if (uncounted.delete(blobId) && lengthBytes !== undefined) this.#add(1, plainBytes(lengthBytes));
+        if (uncounted.delete(blobId) && sizeBytes !== undefined) this.#add(1, sizeBytes);
       } catch {
         // The disk does not say: it stays among those that are still to be counted.
       }
     });
     this.#counted = !stopped();
+    if (uncounted.size === 0) this.#foldersAtStart = new Set();
+    await this.links.removeSuspects(stopped);
   }
 
   /**
@@ -177,6 +192,7 @@ export class Shelf {
    * being removed waits for a sum of nothing.
    */
   async correctCount(listed: number): Promise<void> {
+    if (this.#counted) await this.links.removeSuspects();
     if (this.mayHoldMore || listed === this.#files) return;
     await this.#inRound(async () => {
       // What the disk does not show now is left for the next listing: others share the round.
@@ -189,16 +205,20 @@ export class Shelf {
   async #countAnew(): Promise<void> {
     const blobIds = await this.blobIds();
     if (blobIds.length === this.#files) return;
-    const lengths = await inParallel(blobIds, 2, (blobId) => this.#options.disk.sizeAt(this.pathOf(blobId)));
+    const sizes = await inParallel(blobIds, 2, (blobId) => this.#sizeOf(blobId, true));
     [this.#files, this.#bytes, this.#smallFiles] = [0, 0, 0];
-    for (const lengthBytes of lengths) if (lengthBytes !== undefined) this.#add(1, plainBytes(lengthBytes));
+    for (const sizeBytes of sizes) if (sizeBytes !== undefined) this.#add(1, sizeBytes);
   }
 
   async #listUncounted(): Promise<Set<BlobId>> {
     let failure: { readonly error: unknown } | undefined;
     await this.#inRound(async () => {
       try {
-        this.#uncounted = new Set(await this.blobIds());
+        const names = await this.#names();
+        this.#uncounted = new Set(blobIdsIn(names));
+        this.#foldersAtStart = new Set(names.flatMap((name) => ownerOfFolder(name) ?? []));
+        // A crash may have come between a blob's file and its folder.
+        for (const blobId of this.#foldersAtStart) this.links.suspect(blobId);
       } catch (error) {
         failure = { error }; // not thrown here: others share the round, and their names must be synced
       }
@@ -228,19 +248,20 @@ export class Shelf {
 
   /** The visible blobs, in id order. Names that are no blob id are none of ours, and passed over. */
   async blobIds(): Promise<readonly BlobId[]> {
+    return blobIdsIn(await this.#names()).sort();
+  }
+
+  async #names(): Promise<readonly string[]> {
     const { disk, path } = this.#options;
     if (this.#directory === undefined) return [];
-    const names = await disk.names(path).catch((error: unknown) => {
+    return await disk.names(path).catch((error: unknown) => {
       throw readFailure(path, error, "storage-unreadable");
     });
-    return names
-      .map(parseBlobId)
-      .filter((blobId) => blobId !== undefined)
-      .sort();
   }
 
   /** Resolves when every change begun is done. Nothing may be begun afterwards. */
   async close(): Promise<void> {
+    await this.links.close();
     await this.#rounds;
     if (this.#directory !== undefined) this.#options.disk.close(this.#directory);
   }
@@ -248,12 +269,12 @@ export class Shelf {
   /** Removes one blob; the plain bytes that it had. */
   async #remove(blobId: BlobId): Promise<number> {
     const { disk, failStop } = this.#options;
-    const removed = await this.#lengthOf(blobId);
+    const removed = await this.#sizeBeforeChange(blobId);
     const isCounted = this.#takeFromCount(blobId);
     await failStop.guard("removing a blob", () => disk.unlink(this.pathOf(blobId)));
     this.#headless.delete(blobId);
     this.#account(isCounted ? removed : undefined, undefined);
-    return removed === undefined ? 0 : plainBytes(removed);
+    return removed ?? 0;
   }
 
   /** Whether the sum has what is about to change; if not, it will not be counted any more. */
@@ -262,8 +283,22 @@ export class Shelf {
   }
 
   /** Undefined where it is not there, or the disk does not say: only the sum of all depends on it. */
-  async #lengthOf(blobId: BlobId): Promise<number | undefined> {
-    return await this.#options.disk.sizeAt(this.pathOf(blobId)).catch(() => undefined);
+  async #sizeBeforeChange(blobId: BlobId): Promise<number | undefined> {
+    try {
+      const names = await this.links.namesOf(blobId);
+      if (names.length > 0) this.#unlinked.push(blobId);
+      return await this.#sizeOf(blobId, names.length > 0);
+    } catch {
+      this.links.suspect(blobId);
+      return undefined;
+    }
+  }
+
+  /** The plain bytes of a blob; undefined where it is not there. */
+  async #sizeOf(blobId: BlobId, mayBeLinked: boolean): Promise<number | undefined> {
+    const lengthBytes = await this.#options.disk.sizeAt(this.pathOf(blobId));
+    if (lengthBytes === undefined) return undefined;
+    return (mayBeLinked ? await this.links.sizeOf(blobId) : undefined) ?? plainBytes(lengthBytes);
   }
 
   /**
@@ -288,10 +323,10 @@ export class Shelf {
     this.#directory = await guardStage(failStop, "opening a directory", () => disk.open(path, "read"));
   }
 
-  #account(oldFileLength: number | undefined, newSizeBytes: number | undefined): void {
+  #account(oldSizeBytes: number | undefined, newSizeBytes: number | undefined): void {
     // Before the names were listed, nothing is known of the sum.
     if (!this.#counted && this.#uncounted === undefined) return;
-    if (oldFileLength !== undefined) this.#add(-1, plainBytes(oldFileLength));
+    if (oldSizeBytes !== undefined) this.#add(-1, oldSizeBytes);
     if (newSizeBytes !== undefined) this.#add(1, newSizeBytes);
   }
 
@@ -299,6 +334,17 @@ export class Shelf {
     this.#files += files;
     this.#bytes += files * sizeBytes;
     if (sizeBytes <= this.#options.smallBytes) this.#smallFiles += files;
+  }
+
+  /** Folders are removed behind the round: one may have thousands of files, and others must not wait for that. */
+  async #changeNames(work: Turn["work"]): Promise<void> {
+    let unlinked: readonly BlobId[] = [];
+    await this.#inRound(async () => {
+      const areChanged = await work();
+      unlinked = this.#unlinked.splice(0);
+      return areChanged;
+    });
+    for (const blobId of unlinked) await this.links.removeIfUnused(blobId);
   }
 
   #inRound(work: Turn["work"]): Promise<void> {
@@ -335,6 +381,10 @@ export class Shelf {
     await failStop.guard("syncing a directory", () => disk.syncDirectory(directory));
     metrics.directorySyncs.inc();
   }
+}
+
+function blobIdsIn(names: readonly string[]): BlobId[] {
+  return names.map(parseBlobId).filter((blobId) => blobId !== undefined);
 }
 
 /** These bytes are not read: what is only looked at for being removed is no news. */

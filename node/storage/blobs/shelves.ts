@@ -11,6 +11,7 @@ import { Shelf, type ShelfOptions } from "./shelf.ts";
  *
  *   <dir>/blobs/stage/<blobId>.<n>   being written; emptied on opening: an upload does not survive its process
  *   <dir>/blobs/<xx>/<blobId>        visible; <xx> are the first two digits of the id
+ *   <dir>/blobs/<xx>/<blobId>.links/ the files with the bytes of a linked blob (linked-format.ts)
  *
  * So id order is shelf order, and a shelf of a million blobs lists 4,000 names. A shelf's directory is made when the first
  * blob is staged for it, and costs nothing before. Fewer shelves would share more syncs, but measured with 16, 64 and 256

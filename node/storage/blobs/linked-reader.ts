@@ -1,0 +1,86 @@
+import { join } from "node:path";
+import { hasCode } from "../../base/errors.ts";
+import { namesIn } from "../directories.ts";
+import { readFailure } from "../disk-errors.ts";
+import { type BlobFile, damaged, openPath, readExactly } from "./blob-file.ts";
+import type { BlobContent } from "./blob-reader.ts";
+import { extentsOffset, type Header, headerBytes } from "./format.ts";
+import { encodeExtents, extentName, extentsOfNames, findExtent, folderSuffix } from "./linked-format.ts";
+
+/** Presents a linked blob, whose own file is open as `fd`, as if header, bytes and CRCs lay in one file. */
+export async function linkedContent(file: BlobFile, fd: number, header: Header, length: number): Promise<BlobContent> {
+  const { sizeBytes } = header.blob;
+  const listAt = extentsOffset(sizeBytes);
+  const extents = new ExtentFiles(file, await readExactly(file, fd, listAt, length - listAt));
+  return {
+    header,
+    onFailure: file.onFailure,
+    bytes: (position, count, into) =>
+      position < headerBytes + sizeBytes
+        ? extents.read(position - headerBytes, count, into)
+        : readExactly(file, fd, position - sizeBytes, count, into),
+    close: () => {
+      extents.close();
+      file.disk.close(fd);
+    },
+  };
+}
+
+/**
+ * Plain bytes by the names in the blob's folder alone, compared with nothing. Undefined where it has no folder.
+ * @throws {DepositoError} `blob-damaged`, `storage-unreadable`
+ */
+export async function readUncheckedExtents(file: BlobFile, start: number, length: number): Promise<Buffer | undefined> {
+  const names = await namesIn(file.disk, file.path + folderSuffix).catch((error: unknown) => {
+    throw readFailure(`blob ${file.blobId}`, error, "blob-damaged");
+  });
+  const list = encodeExtents(extentsOfNames(names));
+  if (list.length === 0) return undefined;
+  const extents = new ExtentFiles(file, list);
+  try {
+    return await extents.read(start, length);
+  } finally {
+    extents.close();
+  }
+}
+
+/** Reads across the files of a linked blob, with one of them open at a time. Calls are sequential. */
+class ExtentFiles {
+  readonly #file: BlobFile;
+  readonly #list: Buffer;
+  #open: { readonly name: string; readonly fd: number } | undefined;
+
+  constructor(file: BlobFile, list: Buffer) {
+    this.#file = file;
+    this.#list = list;
+  }
+
+  async read(position: number, length: number, into: Buffer = Buffer.allocUnsafeSlow(length)): Promise<Buffer> {
+    for (let filled = 0; filled < length; ) {
+      const at = position + filled;
+      const extent = findExtent(this.#list, at);
+      if (at < extent.start) throw damaged(this.#file.blobId, `no extent has byte ${at}`);
+      const count = Math.min(length - filled, extent.end - at);
+      const fd = await this.#descriptorOf(extentName(extent));
+      await readExactly(this.#file, fd, extent.offset + at - extent.start, count, into.subarray(filled));
+      filled += count;
+    }
+    return into.subarray(0, length);
+  }
+
+  close(): void {
+    if (this.#open !== undefined) this.#file.disk.close(this.#open.fd);
+    this.#open = undefined;
+  }
+
+  async #descriptorOf(name: string): Promise<number> {
+    if (this.#open?.name === name) return this.#open.fd;
+    this.close();
+    const file = this.#file;
+    const fd = await openPath({ ...file, path: join(file.path + folderSuffix, name) }).catch((error: unknown) => {
+      throw hasCode(error, "blob-not-found") ? damaged(file.blobId, `its extent ${name} is missing`) : error;
+    });
+    this.#open = { name, fd };
+    return fd;
+  }
+}

@@ -1,0 +1,263 @@
+import { join } from "node:path";
+import { DepositoError } from "../../base/errors.ts";
+import type { BlobId, Sha256, Staged } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { BlobFacts } from "../../catalog/types.ts";
+import type { StorageDisk } from "../disk.ts";
+import type { FailStop } from "../fail-stop.ts";
+import type { BlobReader, FileExtent, LinkingWriter, StoredBlob } from "../types.ts";
+import { type BlobFile, damaged } from "./blob-file.ts";
+import type { BlobMetrics } from "./blob-metrics.ts";
+import { isPlainFile, openFile, VerifyingReader } from "./blob-reader.ts";
+import type { ChunkBuffers } from "./chunk-buffers.ts";
+import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes } from "./format.ts";
+import { type Extent, encodeExtents, endName, extentName } from "./linked-format.ts";
+import type { Shelf } from "./shelf.ts";
+import { guardStage } from "./stage-errors.ts";
+
+export interface LinkedWriterOptions {
+  readonly blobId: BlobId;
+  readonly stagePath: string;
+  readonly shelf: Shelf;
+  readonly disk: StorageDisk;
+  readonly failStop: FailStop;
+  readonly metrics: BlobMetrics;
+  readonly buffers: ChunkBuffers;
+  /** Where a part lies if it has a file of its own. */
+  readonly fileOf: (part: BlobId) => BlobFile;
+  /** Opens a part wherever it lies. */
+  readonly openPart: (part: BlobId) => Promise<BlobReader>;
+  readonly nextStaged: () => Staged;
+  /** Called when it is visible, durably, and before that is reported. */
+  readonly onPublished: (blobId: BlobId) => Promise<void>;
+  /** Called once, when it is committed or removed. */
+  readonly onEnd: (writer: LinkedBlobWriter) => void;
+}
+
+/** A copied extent ends at this size, and is synced, so that little is ever waiting for the disk. */
+const maxCopiedBytes = 16 * 1024 * 1024;
+
+/**
+ * Writes a linked blob (`linked-format.ts`).
+ *
+ *   links, copied extents ──► sync them, the folder, its name, and the blob's own file ──► rename that file ──► sync its name
+ *
+ * A crash before the rename leaves a folder without a file, which `LinkFolders` removes after the next start.
+ */
+export class LinkedBlobWriter implements LinkingWriter {
+  readonly blobId: BlobId;
+  readonly #options: LinkedWriterOptions;
+  readonly #folder: string;
+  readonly #releaseFolder: () => Promise<void>;
+  readonly #table: BlockTable;
+  readonly #extents: Extent[] = [];
+  #checksums: Checksums | undefined;
+  #sizeBytes = 0;
+  /** The bytes before this position lie in an extent. */
+  #coveredBytes = 0;
+  /** The extent that is being written. */
+  #copy: { readonly start: number; readonly fd: number } | undefined;
+  /** The call in progress; never rejects. */
+  #inFlight: Promise<unknown> = Promise.resolve();
+  #failure: { readonly error: unknown } | undefined;
+  #ended: Promise<void> | undefined;
+
+  private constructor(options: LinkedWriterOptions, releaseFolder: () => Promise<void>) {
+    this.blobId = options.blobId;
+    this.#options = options;
+    this.#folder = options.shelf.links.pathOf(options.blobId);
+    this.#releaseFolder = releaseFolder;
+    this.#table = new BlockTable(options.blobId);
+  }
+
+  static async open(options: LinkedWriterOptions): Promise<LinkedBlobWriter> {
+    await options.shelf.prepare();
+    return new LinkedBlobWriter(options, await options.shelf.links.create(options.blobId));
+  }
+
+  link({ path, offsetBytes, sizeBytes }: FileExtent): Promise<boolean> {
+    return this.#run(async () => {
+      const isLinked = sizeBytes > 0 && (await this.#linkFile(path, offsetBytes)) !== undefined;
+      if (isLinked) await this.#cover(offsetBytes, sizeBytes);
+      return isLinked;
+    });
+  }
+
+  write(chunk: Uint8Array): Promise<void> {
+    return this.#run(() => this.#add(chunk));
+  }
+
+  append(part: BlobFacts, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void> {
+    return this.#run(async () => {
+      if (part.sizeBytes === 0) return;
+      const linked = await this.#linkPart(part);
+      const reader = linked ?? (await this.#options.openPart(part.blobId));
+      try {
+        if (reader.blob.sha256 !== part.sha256 || reader.blob.sizeBytes !== part.sizeBytes)
+          throw damaged(part.blobId, "it has other bytes than the catalog names");
+        for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
+          this.#check();
+          await onChunk(chunk, linked === undefined);
+          await this.#add(chunk);
+        }
+      } finally {
+        await reader.close();
+      }
+    });
+  }
+
+  finish(): number {
+    this.#checksums ??= this.#table.finish();
+    return this.#checksums.tableCrc;
+  }
+
+  commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob> {
+    return this.#run(async () => {
+      const { blobId, shelf, stagePath, nextStaged, onPublished } = this.#options;
+      const { sizeBytes, sha256 } = expected;
+      const { table, tableCrc } = (this.#checksums ??= this.#table.finish());
+      if (this.#sizeBytes !== sizeBytes || this.#coveredBytes !== sizeBytes || sizeBytes === 0)
+        throw new DepositoError("size-mismatch", `${this.#sizeBytes} bytes were linked instead of ${sizeBytes}`);
+      if (tableCrc !== checksum)
+        throw new DepositoError("digest-mismatch", `the linked bytes are not those with sha256 ${sha256}`);
+      const blob: StoredBlob = { blobId, sizeBytes, sha256, staged: nextStaged() };
+      await this.#endCopy();
+      await this.#writeFile(join(this.#folder, endName(sizeBytes)), []);
+      await this.#writeFile(stagePath, [encodeLinkedHeader({ blob, tableCrc }), table, encodeExtents(this.#extents)]);
+      await this.#syncFolder();
+      await shelf.syncNames();
+      await shelf.publish([{ blobId, stagePath, sizeBytes }]);
+      await onPublished(blobId);
+      await this.#end();
+      return blob;
+    });
+  }
+
+  async cancel(): Promise<void> {
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    await this.#inFlight;
+    await this.#end();
+  }
+
+  /** Runs one call. When it fails, nothing is kept, and every later call fails likewise. */
+  async #run<Result>(task: () => Promise<Result>): Promise<Result> {
+    this.#check();
+    invariant(this.#ended === undefined, () => `blob ${this.blobId} is committed already`);
+    const running = task().catch(async (error: unknown) => {
+      this.#failure ??= { error };
+      await this.#end();
+      throw error;
+    });
+    this.#inFlight = running.catch(() => undefined);
+    return await running;
+  }
+
+  #check(): void {
+    this.#options.failStop.check();
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Reads through the link, since a repair may put another file in the part's place at any time. Undefined: it must be copied. */
+  async #linkPart({ blobId, sizeBytes }: BlobFacts): Promise<BlobReader | undefined> {
+    const file = this.#options.fileOf(blobId);
+    const path = await this.#linkFile(file.path, headerBytes);
+    if (path === undefined) return undefined;
+    const link = { ...file, path };
+    if (!(await isPlainFile(link))) throw damaged(blobId, "its header is not that of a plain file");
+    await this.#cover(headerBytes, sizeBytes);
+    return new VerifyingReader(await openFile(link), () => undefined);
+  }
+
+  /** The path of the link. Undefined where there is no such file, or the file system refuses: copying finds out what is wrong. */
+  async #linkFile(from: string, offset: number): Promise<string | undefined> {
+    invariant(this.#coveredBytes === this.#sizeBytes, () => `blob ${this.blobId}: an extent begins inside another`);
+    const path = join(this.#folder, extentName({ start: this.#sizeBytes, offset }));
+    return await this.#options.disk.link(from, path).then(
+      () => path,
+      () => undefined,
+    );
+  }
+
+  async #cover(offset: number, sizeBytes: number): Promise<void> {
+    await this.#endCopy();
+    this.#extents.push({ start: this.#sizeBytes, offset });
+    this.#coveredBytes += sizeBytes;
+  }
+
+  async #add(chunk: Uint8Array): Promise<void> {
+    const { disk, failStop } = this.#options;
+    const start = this.#coveredBytes;
+    const uncovered = chunk.subarray(start - this.#sizeBytes);
+    this.#table.add(chunk);
+    this.#sizeBytes += chunk.length;
+    if (uncovered.length === 0) return;
+    if (this.#copy === undefined) {
+      const extent = { start, offset: 0 };
+      this.#copy = { start, fd: await this.#create(join(this.#folder, extentName(extent))) };
+      this.#extents.push(extent);
+    }
+    const copy = this.#copy;
+    await guardStage(failStop, "writing an extent", () => disk.write(copy.fd, [uncovered], start - copy.start));
+    this.#coveredBytes = this.#sizeBytes;
+    if (this.#coveredBytes - copy.start >= maxCopiedBytes) await this.#endCopy();
+  }
+
+  async #endCopy(): Promise<void> {
+    if (this.#copy === undefined) return;
+    await this.#sync(this.#copy.fd);
+    this.#options.disk.close(this.#copy.fd);
+    this.#copy = undefined;
+  }
+
+  /** An empty file needs no sync but that of its folder. */
+  async #writeFile(path: string, content: readonly Uint8Array[]): Promise<void> {
+    const { disk, failStop } = this.#options;
+    const fd = await this.#create(path);
+    try {
+      if (content.length === 0) return;
+      await guardStage(failStop, "writing a stage", () => disk.write(fd, content, 0));
+      await this.#sync(fd);
+    } finally {
+      disk.close(fd);
+    }
+  }
+
+  #create(path: string): Promise<number> {
+    const { disk, failStop } = this.#options;
+    return guardStage(failStop, "making a stage", () => disk.create(path));
+  }
+
+  async #sync(fd: number): Promise<void> {
+    const { disk, failStop, metrics } = this.#options;
+    await failStop.guard("syncing a stage", () => disk.syncFile(fd));
+    metrics.fileSyncs.inc();
+  }
+
+  async #syncFolder(): Promise<void> {
+    const { disk, failStop, metrics } = this.#options;
+    const fd = await guardStage(failStop, "opening a directory", () => disk.open(this.#folder, "read"));
+    try {
+      await failStop.guard("syncing a directory", () => disk.syncDirectory(fd));
+      metrics.directorySyncs.inc();
+    } finally {
+      disk.close(fd);
+    }
+  }
+
+  #end(): Promise<void> {
+    this.#ended ??= this.#release();
+    return this.#ended;
+  }
+
+  async #release(): Promise<void> {
+    const { disk, failStop, stagePath, onEnd } = this.#options;
+    if (this.#copy !== undefined) disk.close(this.#copy.fd);
+    this.#copy = undefined;
+    try {
+      await this.#releaseFolder();
+      if (this.#failure !== undefined) await failStop.guard("removing a stage", () => disk.unlink(stagePath));
+    } finally {
+      onEnd(this);
+    }
+  }
+}
