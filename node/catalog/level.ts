@@ -51,6 +51,8 @@ const levelOf = {
   "files tell what brought their bytes": 3,
   /** Each folder has a row, and each name a history with delete markers and moves. The rules before that are in `released/`. */
   "folders and histories are stored": 4,
+  /** A holder may keep a blob as hard links to the files of its parts, which older releases cannot read. */
+  "blobs may be linked": 4,
   /** Changes of files may carry a second, earlier time, by which locks and ages are judged. */
   "commands have an expiry time": 4,
 } as const satisfies Readonly<Record<string, number>>;

@@ -6,7 +6,7 @@ import { rankBeside } from "../catalog/placement.ts";
 import { readBlob } from "../catalog/tables.ts";
 import type { BlobFacts, Copy, FileRecord } from "../catalog/types.ts";
 import { checksumsOf } from "../storage/blobs/format.ts";
-import type { SmallBlob } from "../storage/types.ts";
+import type { FileExtent, SmallBlob } from "../storage/types.ts";
 import type { ReceivedFacts } from "./body-reader.ts";
 import type { DepotOptions } from "./options.ts";
 import type { Asked } from "./types.ts";
@@ -26,6 +26,8 @@ export interface CopyPlan extends Pick<Asked, "whenLeft" | "hasSent"> {
   readonly enough: number;
   /** What a limited key may send at most, where its body has no declared length. */
   readonly mostBytes?: number | undefined;
+  /** Where the first bytes of the body lie on this node's disk, for its own copy to link. */
+  readonly spool?: FileExtent | undefined;
 }
 
 /** Copies on disk that no command has named yet. */

@@ -22,6 +22,7 @@ import { change, Sight } from "./change.ts";
 import { chooseNodes } from "./choose-nodes.ts";
 import { copyReplicas, storeCopies } from "./copies.ts";
 import { type AskedDeposit, DepositOrder } from "./deposit-order.ts";
+import { linkReplicas, planForUpload } from "./linked-copies.ts";
 import type { DepotOptions } from "./options.ts";
 import { foreseeQuota } from "./quota.ts";
 import type { RecentBlobs } from "./recent-blobs.ts";
@@ -58,7 +59,7 @@ export async function deposit(options: Door, request: DepositRequest): Promise<D
         const { how: outcome, record: lost } = former;
         body.mustPass((facts) => refuseOtherBytes(lost, facts));
         const asItStands = { terms: {}, found: undefined, isNewVersion: undefined, isRevert: undefined };
-        const rest = { ...request, ...asItStands, preconditions: onlyOver(lost) };
+        const rest = { ...request, ...asItStands, parts: undefined, preconditions: onlyOver(lost) };
         const { record } = await depositBody(options, rest, body, sight);
         return { outcome, record };
       },
@@ -115,13 +116,20 @@ async function depositBody(
     if (known !== undefined) return known;
   }
   let { blobId } = request;
+  const planFor = (sizeBytes: number) =>
+    planForUpload(options, order.plan(blobId ?? newBlobId(options.chance), sizeBytes), request);
+  if (request.parts !== undefined) {
+    const plan = planFor(0);
+    const made = await linkReplicas(options, plan, request.parts);
+    if (made !== undefined) return await order.withCopies(plan, made);
+  }
   if (request.copies !== undefined) {
-    const plan = order.plan(blobId ?? newBlobId(options.chance), request.copies.blob.sizeBytes);
+    const plan = planFor(request.copies.blob.sizeBytes);
     blobId = undefined;
     const made = await copyReplicas(options, plan, request.copies);
     if (made !== undefined) return await order.withCopies(plan, made);
   }
-  const plan = order.plan(blobId ?? newBlobId(options.chance), declaredBytes ?? 0);
+  const plan = planFor(declaredBytes ?? 0);
   if (plan.mostBytes !== undefined) body.limitTo(plan.mostBytes, reserveRefusal);
   request.wantBody();
   const bytes = isSmall(request) || declaredBytes === undefined ? await body.whole(smallBytes) : undefined;

@@ -3,6 +3,7 @@ import type { FileAttributes } from "../catalog/attributes.ts";
 import type { FileTerms } from "../catalog/file-terms.ts";
 import type { FileName } from "../catalog/names.ts";
 import type { CompletedUpload, FileRecord, Preconditions } from "../catalog/types.ts";
+import type { FileExtent } from "../storage/types.ts";
 import type { Asked } from "./types.ts";
 
 /** What a door passes on of a `PUT /v1/files/{name}`. */
@@ -14,6 +15,10 @@ export interface DepositRequest extends Asked {
   readonly declaredBytes: number | undefined;
   /** The file that has these very bytes already: its holders copy their own replicas, and the body is read only where none can. */
   readonly copies?: FileRecord | undefined;
+  /** The files whose bytes the body joins: their holders link them, and the body is read only where they cannot. Needs a content type. */
+  readonly parts?: readonly FileRecord[] | undefined;
+  /** Where the first bytes of the body lie on this node's disk. */
+  readonly spool?: FileExtent | undefined;
   /** `Repr-Digest`. */
   readonly declaredSha256: Sha256 | undefined;
   readonly terms: FileTerms;

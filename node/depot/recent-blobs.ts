@@ -90,6 +90,7 @@ class Generation {
 export function keepingSmall(holder: LocalHolder, recent: RecentBlobs): LocalHolder {
   return {
     openSink: (...blob) => holder.openSink(...blob),
+    linkParts: (...request) => holder.linkParts(...request),
     async storeSmall(blobs) {
       const results = await holder.storeSmall(blobs);
       if (blobs.length > mostTogether) return results;

@@ -40,7 +40,7 @@ export async function streamCopies(
     await place.enter();
     const openSink = (node: NodeId) =>
       node === options.self
-        ? options.holder.openSink(blobId, expectedBytes, true)
+        ? options.holder.openSink(blobId, expectedBytes, true, plan.spool)
         : options.peers.openSink(node, blobId, expectedBytes, true);
     const { replication } = options;
     await fanOut.open(plan.takers, plan.count, openSink, (untried, holding) =>

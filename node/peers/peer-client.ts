@@ -6,6 +6,7 @@ import type { Address, BlobFacts } from "../catalog/types.ts";
 import { answerTo, CallLine, type Dial, type PeerDeadlines, PeerLines } from "./call-lines.ts";
 import type { Hello } from "./calls/hello.ts";
 import { parseHello } from "./calls/hello.ts";
+import { linkParts } from "./calls/links.ts";
 import { readBlob, readBlobs } from "./calls/reads.ts";
 import { askToCopy, askToPull, discard, prove, store } from "./calls/replicas.ts";
 import { RemoteSink } from "./calls/sink.ts";
@@ -89,6 +90,8 @@ export class CallingPeerClient implements PeerClient {
   readonly prove: PeerClient["prove"] = (on, blobs, signal) => prove(this.#to(on), blobs, signal);
   readonly askToPull: PeerClient["askToPull"] = (on, from, facts) => askToPull(this.#to(on), from, facts);
   readonly askToCopy: PeerClient["askToCopy"] = (on, source, facts) => askToCopy(this.#to(on), source, facts);
+  readonly linkParts: PeerClient["linkParts"] = (on, request, signal) =>
+    linkParts(this.#to(on), request, { clock: this.#options.clock, signal });
   readonly discard: PeerClient["discard"] = (on, blobIds) => discard(this.#to(on), blobIds);
   readonly uploads: PeerClient["uploads"] = (on) => remoteUploads(this.#to(on));
 

@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
+import { serveLink } from "./calls/links.ts";
 import { serveRead } from "./calls/reads.ts";
 import { serveCopy, serveDiscard, serveProve, servePull, serveStore } from "./calls/replicas.ts";
 import { serveSink } from "./calls/sink.ts";
@@ -33,6 +34,7 @@ const memberCalls: Readonly<Record<string, Serve>> = {
   prove: serveProve,
   pull: servePull,
   copy: serveCopy,
+  link: serveLink,
   snapshot: serveSnapshot,
   "create-upload": serveCreateUpload,
   "look-at-upload": serveLookAtUpload,

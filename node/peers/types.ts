@@ -1,7 +1,7 @@
 import type { BlobId, ClusterId, Incarnation, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
 import type { Address, BlobFacts } from "../catalog/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
-import type { BlobSink } from "../storage/holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest } from "../storage/holder.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { Hello } from "./calls/hello.ts";
 import type { NodeStatus } from "./status.ts";
@@ -88,6 +88,8 @@ export interface PeerClient {
   askToPull(on: NodeId, from: NodeId, facts: BlobFacts): Promise<Staged>;
   /** Asks `on` to make a blob with the bytes of its own replica of `source`. Nodes of older releases refuse it. */
   askToCopy(on: NodeId, source: BlobId, facts: BlobFacts): Promise<Staged>;
+  /** As `LocalHolder.linkParts`, on that node. Nodes of older releases refuse it. */
+  linkParts(on: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** Asks to remove blobs that no command can name any more. */
   discard(on: NodeId, blobIds: readonly BlobId[]): Promise<void>;
   /** The uploads that are kept there. Fails with `peer-unreachable` besides what the holder itself fails with. */

@@ -1,7 +1,7 @@
-import type { BlobId, NodeId, Staged } from "../base/ids.ts";
+import type { BlobId, NodeId, Sha256, Staged } from "../base/ids.ts";
 import type { BlobFacts } from "../catalog/types.ts";
 import type { ChunkBuffers } from "./blobs/chunk-buffers.ts";
-import type { SmallBlob, StoreResult } from "./types.ts";
+import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
 
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
 export interface BlobSink {
@@ -17,6 +17,22 @@ export interface BlobSink {
   abort(): Promise<void>;
 }
 
+/** A new blob that is to consist of blobs which a holder has. */
+export interface LinkRequest {
+  readonly blobId: BlobId;
+  readonly parts: readonly BlobFacts[];
+  /** Whether this holder computes the sha256 of the whole. */
+  readonly hashes: boolean;
+}
+
+/** Parts that a holder has verified and linked. Nothing is visible before `commit`, and one of `commit` and `abort` must follow. */
+export interface LinkedParts extends Omit<BlobSink, "write"> {
+  /** Of the whole, by `BlockTable`. */
+  readonly checksum: number;
+  /** Undefined where it was not asked for. */
+  readonly sha256: Sha256 | undefined;
+}
+
 /** A replica on this node's disk that a reader found damaged or gone. */
 export interface LostReplica {
   readonly blobId: BlobId;
@@ -26,10 +42,18 @@ export interface LostReplica {
 /** This node's blobs, for its own door and for its peers. */
 export interface LocalHolder {
   /**
-   * With `hasChecksum`, the commit brings one: the bytes were hashed already, and need not be hashed here again.
+   * With `hasChecksum`, the commit brings one: the bytes were hashed already, and need not be hashed here again. The first bytes may
+   * then lie in a `spool` on this node's disk, which is linked instead of written again where that is possible.
    * @throws {DepositoError} `not-enough-space` below the low-water mark.
    */
-  openSink(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: boolean): Promise<BlobSink>;
+  openSink(
+    blobId: BlobId,
+    expectedBytes: number | undefined,
+    hasChecksum?: boolean,
+    spool?: FileExtent,
+  ): Promise<BlobSink>;
+  /** @throws {DepositoError} `blob-not-found`, `blob-damaged`, `not-enough-space`; the signal's reason. Nothing is kept then. */
+  linkParts(request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /**
    * Stores small blobs; calls that wait together share their syncs. One result each, in order.
    * @throws {DepositoError} `not-enough-space` (none is kept), `too-many-requests` when too much waits for the disk already.

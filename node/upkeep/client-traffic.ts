@@ -81,6 +81,7 @@ export class ClientTraffic {
       read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
       pull: (from, facts, onBytes) => this.during(() => holder.pull(from, facts, onBytes)),
       copy: (source, facts) => this.during(() => holder.copy(source, facts)),
+      linkParts: (request, signal) => this.during(() => holder.linkParts(request, signal)),
       discard: (blobIds) => holder.discard(blobIds),
     };
   }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, test } from "node:test";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
@@ -12,6 +13,7 @@ import type { UploadState } from "../../node/storage/uploads/upload-holder.ts";
 import type { UploadFacts } from "../../node/storage/uploads/upload-record.ts";
 import { flipByte } from "../storage/test-disks.ts";
 import { chunksOf, DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../support/depot-cluster.ts";
+import { replicasIn } from "../support/replicas-on-disk.ts";
 import { sha256Of } from "../support/sha256.ts";
 
 const cluster = await DepotCluster.start({ nodes: 3 });
@@ -61,6 +63,34 @@ test("Upload: begun at one node, it goes on at any other, and ends as a deposit"
     ["present", "present", "present"],
   );
   assert.ok(bytes.equals(await cluster.retrieve(1, "anywhere")));
+});
+
+test("Upload: the node that kept it links those bytes into its replica, and the others write theirs", async () => {
+  const bytes = someBytes(500_000);
+  await append(0, await begin(0, "linked", bytes.length, { replicas: 3 }), 0, bytes);
+  const { blobId } = (await cluster.record(0, "linked")).blob;
+  const replicas = await Promise.all(
+    cluster.nodes.map(async ({ dataDir }) => (await replicasIn(dataDir)).find((each) => each.blobId === blobId)),
+  );
+  assert.deepEqual(
+    replicas.map((replica) => [replica?.intact, (replica?.place.lengthBytes ?? 0) < 1000]),
+    [true, false, false].map((isLinked) => [true, isLinked]),
+  );
+});
+
+test("Upload: one that begins again after damage leaves alone the file that an earlier attempt may have linked", async () => {
+  const bytes = someBytes(1000);
+  const upload = await begin(0, "begun-again", bytes.length);
+  await append(0, upload, 0, bytes.subarray(0, 999));
+  const [path, linked] = [
+    join(cluster.node(0).dataDir, "uploads", upload.uploadId),
+    join(cluster.node(0).dataDir, "link"),
+  ];
+  await systemDisk.link(path, linked);
+  await flipByte(systemDisk, path, 32 * 1024);
+  await assert.rejects(append(0, upload, 999, bytes.subarray(999)), { code: "upload-conflict" });
+  await append(0, upload, 0, Buffer.alloc(500));
+  assert.ok((await readFile(linked)).subarray(-998).equals(bytes.subarray(1, 999)));
 });
 
 test("Upload: while its node cannot be reached it waits, and once that is away it is gone", async () => {

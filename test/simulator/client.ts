@@ -75,12 +75,13 @@ export function isValueOf(value: string, { sha256 }: Pick<BlobFacts, "sha256">):
 
 /** Begins the names of files that are uploaded in parts, which are their values as well. */
 export const uploadPrefix = "upload-";
-const uploadBytes = 6000;
+/** The larger ones are streamed, so that the node that keeps the upload links it. */
+const uploadSizes = [6000, 70_000];
 
 /** The bytes that stand for a value: no two values have the same. The empty value is the empty file. */
 export function bytesOf(value: string): Buffer {
   if (value === "") return Buffer.alloc(0);
-  if (value.startsWith(uploadPrefix)) return Buffer.alloc(uploadBytes, `${value}\n`);
+  if (value.startsWith(uploadPrefix)) return Buffer.alloc(uploadSizes[Number(value.at(-1)) % 2] ?? 0, `${value}\n`);
   const digest = createHash("sha256").update(value).digest();
   const [kind = 0, size = 0] = digest;
   const line = `${value}\n`;

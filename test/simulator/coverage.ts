@@ -55,6 +55,7 @@ const states = [
   "contests won",
   "contests lost",
   "bytes streamed",
+  "parts linked",
   "damaged replicas met",
   "replicas repaired",
   "replicas dropped",

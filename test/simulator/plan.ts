@@ -69,7 +69,7 @@ export interface PlanWishes {
 }
 
 /** Clients that are not in every world. So the stories of most seeds stay as they are when there is one more. */
-export const otherNames = ["publishers", "archivist", "versioner"] as const;
+export const otherNames = ["publishers", "archivist", "versioner", "joiner"] as const;
 export type OtherName = (typeof otherNames)[number];
 
 /** Faults that take one copy where another is left. */

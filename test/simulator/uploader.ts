@@ -9,7 +9,7 @@ import { inOnePiece, noPreconditions } from "./simulated-client.ts";
 import { must } from "./violation.ts";
 import type { World } from "./world.ts";
 
-const partBytes = 1500;
+const partsPerFile = 4;
 /** Far less than the time after which a node gives up a silent upload. */
 const longestRestMs = 8000;
 
@@ -88,7 +88,7 @@ async function sendParts(
     if (node === undefined || world.node(node).isLost || world.node(node).wasRemoved) break;
     if (!knows(await callDoor(world, node, (depot) => depot.uploads.look(grant, key.uploadId)))) continue;
     const offset = acknowledged;
-    const bytes = whole.subarray(offset, offset + partBytes);
+    const bytes = whole.subarray(offset, offset + whole.length / partsPerFile);
     const part = { offset, checksum: undefined, bytes: inOnePiece(bytes) };
     const sent = await callDoor(world, node, (depot) => depot.uploads.append(grant, key.uploadId, part));
     if (knows(sent) && sent.type === "done" && sent.value.end !== undefined) break;

@@ -13,6 +13,7 @@ import { findWrongWinner } from "../linearizability/sole-winner.ts";
 import { Archivist } from "./archivist.ts";
 import { type Answer, bytesOf, type Credentials, callDoor, isRefusedUntilUpgraded } from "./client.ts";
 import { Historian } from "./historian.ts";
+import { joinParts } from "./joiner.ts";
 import { leaveBehind } from "./moving.ts";
 import { Publishers } from "./publishers.ts";
 import { renameAgain } from "./renamer.ts";
@@ -113,6 +114,7 @@ export class Workload {
     const clients = Array.from({ length: plan.clients }, (_, at) => this.#client(`c${at + 1}`));
     const keepers = this.#kept.map((name) => this.#keeper(name));
     if (plan.hurtsCopies) keepers.push(this.#upload());
+    if (plan.others.includes("joiner")) keepers.push(joinParts(this.#world, () => this.#isOver));
     const renamed = `renamed-of-${plan.seed}`;
     this.#values.set(hash("sha256", bytesOf(renamed)), renamed);
     keepers.push(renameAgain(this.#world, this.#credentials, renamed, () => this.#isOver));

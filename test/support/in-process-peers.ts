@@ -6,14 +6,25 @@ import type { Address, BlobFacts } from "../../node/catalog/types.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import { reportLoss } from "../../node/peers/serving.ts";
 import type { BlobRead, PeerClient, SnapshotChunk } from "../../node/peers/types.ts";
-import type { BlobSink, LocalHolder, LostReplica } from "../../node/storage/holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/holder.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import type { OwnReplicas } from "../../node/upkeep/own-replicas.ts";
 import type { OwnDisk } from "../../node/upkeep/types.ts";
 
 /** One step on the way to a holder, its own node's too; `bytes` is how many went through this sink or read before. */
 export interface HolderCall {
-  readonly type: "store" | "open" | "write" | "commit" | "abort" | "read" | "pull" | "copy" | "prove" | "discard";
+  readonly type:
+    | "store"
+    | "open"
+    | "write"
+    | "commit"
+    | "abort"
+    | "read"
+    | "pull"
+    | "copy"
+    | "link"
+    | "prove"
+    | "discard";
   readonly from: NodeId;
   readonly to: NodeId;
   readonly bytes: number;
@@ -98,6 +109,11 @@ export class InProcessPeers implements PeerClient {
     return this.#wire.holder(on).copy(source, facts);
   }
 
+  async linkParts(on: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
+    await this.#pass("link", on);
+    return watchedLink(await this.#wire.holder(on).linkParts(request, signal), this.#self, this.#wire);
+  }
+
   async discard(on: NodeId, blobIds: readonly BlobId[]): Promise<void> {
     await this.#pass("discard", on);
     await this.#wire.holder(on).discard(blobIds);
@@ -173,6 +189,10 @@ export function watchedHolder(self: NodeId, holder: OwnDisk, wire: Wire): OwnDis
       await pass("copy");
       return holder.copy(source, facts);
     },
+    async linkParts(request, signal) {
+      await pass("link");
+      return watchedLink(await holder.linkParts(request, signal), self, wire);
+    },
     async discard(blobIds) {
       await pass("discard");
       return holder.discard(blobIds);
@@ -186,6 +206,10 @@ export function watchedHolder(self: NodeId, holder: OwnDisk, wire: Wire): OwnDis
     collect: (blobIds, upTo) => holder.collect(blobIds, upTo),
     reserve: (bytes) => holder.reserve(bytes),
   };
+}
+
+function watchedLink(linked: LinkedParts, from: NodeId, wire: Wire): LinkedParts {
+  return { ...linked, ...watchedSink({ ...linked, write: async () => undefined }, from, wire) };
 }
 
 function watchedSink(sink: BlobSink, from: NodeId, wire: Wire): BlobSink {

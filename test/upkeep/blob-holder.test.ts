@@ -29,6 +29,7 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     openSink: refuse,
     askToPull: refuse,
     askToCopy: refuse,
+    linkParts: refuse,
     prove: refuse,
     discard: refuse,
     snapshotChunk: refuse,
@@ -425,6 +426,8 @@ function watched(calls: Partial<BlobStore>): BlobStore {
   const { store } = harness;
   return {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
+    stageLinked: (blobId) => store.stageLinked(blobId),
+    smallBytes: store.smallBytes,
     store: (blobs) => store.store(blobs),
     open: (blobId) => store.open(blobId),
     unchecked: (...which) => store.unchecked(...which),

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../base/ids.ts";
 import { termsOf } from "../../catalog/file-terms.ts";
 import type { SecretMark } from "../../catalog/secret-mark.ts";
@@ -51,7 +51,7 @@ export function mayPass(end: UploadEnd): boolean {
 /**
  * Deposits the bytes of an upload and its last one (none for an empty file). Returns how the upload ends, unless a
  * retry may help.
- * @throws {DepositoError} `upload-conflict`: the bytes were damaged, and are dropped; `upload-aborted`: no client waits for it any more,
+ * @throws {DepositoError} `blob-damaged`: the bytes that were kept; `upload-aborted`: no client waits for it any more,
  *   and nothing is ordered; `storage-failed`
  */
 export async function depositUpload(
@@ -91,6 +91,7 @@ export async function depositUpload(
       declaredSha256: facts.sha256,
       blobId,
       body: whole(file, last, ending),
+      spool: file.extent,
       bodyAwaited: isKnown,
       hasLeft: hasNoClient,
       commands:
@@ -101,11 +102,6 @@ export async function depositUpload(
     });
     return { type: "deposited", outcome, version: record.version, sha256: record.blob.sha256 };
   } catch (error) {
-    if (hasCode(error, "blob-damaged")) {
-      await file.restart(clock.wallMs());
-      const message = "what was kept of the upload is damaged: send it again";
-      throw new DepositoError("upload-conflict", message, { cause: error });
-    }
     if (!(error instanceof DepositoError) || !(passing.has(error.code) || final.has(error.code))) throw error;
     const made = lost === undefined ? own() : undefined;
     if (made !== undefined) return depositedBefore(made);

@@ -159,7 +159,14 @@ export class UploadKeeper implements UploadHolder {
       return this.#stateOf(uploadId, record);
     } catch (error) {
       turn.givenUp.throwIfAborted();
-      throw error;
+      if (!hasCode(error, "blob-damaged")) throw error;
+      // In a new file, since the blob of an earlier attempt may link this one.
+      const record = { ...file.record, ...this.#touched(), keptBytes: 0, crc: 0 };
+      await this.#options.files.put(uploadId, record);
+      this.#note(uploadId, record);
+      throw new DepositoError("upload-conflict", "what was kept of the upload is damaged: send it again", {
+        cause: error,
+      });
     } finally {
       this.#depositing.delete(uploadId);
     }

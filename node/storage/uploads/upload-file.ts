@@ -5,6 +5,7 @@ import { guardStage } from "../blobs/stage-errors.ts";
 import type { StorageDisk } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
+import type { FileExtent } from "../types.ts";
 import type { UploadRecord } from "./upload-record.ts";
 import { decodeSlot, encodeSlot, type SlotContent, slotBytes } from "./upload-slot.ts";
 
@@ -110,12 +111,9 @@ export class UploadFile {
     this.#noting = this.#note(reached).catch(() => undefined);
   }
 
-  /** Drops the bytes, which are damaged. */
-  async restart(touchedAt: number): Promise<void> {
-    await this.#noting;
-    this.#writtenBytes = 0;
-    this.#crc = 0;
-    await this.keep({ touchedAt });
+  /** Where the bytes that the record counts lie. A blob may link them, so they are never overwritten. */
+  get extent(): FileExtent {
+    return { path: this.#options.path, offsetBytes: bytesFrom, sizeBytes: this.#record.keptBytes };
   }
 
   /** The bytes that the record counts. @throws {DepositoError} `storage-unreadable`; `blob-damaged`, before the last chunk */

@@ -3,6 +3,7 @@ import { pause } from "../../base/aborting.ts";
 import { sizeOfAll } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { hashBeside, hashHere } from "../../base/hash-thread.ts";
 import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
@@ -10,8 +11,16 @@ import type { BlobFacts } from "../../catalog/types.ts";
 import { SmallBlobBatcher } from "../../peers/small-blob-batcher.ts";
 import type { PeerClient } from "../../peers/types.ts";
 import type { ChunkBuffers } from "../../storage/blobs/chunk-buffers.ts";
-import type { BlobSink } from "../../storage/holder.ts";
-import type { BlobReader, BlobStore, BlobWriter, Collected, SmallBlob, StoreResult } from "../../storage/types.ts";
+import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/holder.ts";
+import type {
+  BlobReader,
+  BlobStore,
+  BlobWriter,
+  Collected,
+  FileExtent,
+  SmallBlob,
+  StoreResult,
+} from "../../storage/types.ts";
 import type { OwnDisk } from "../types.ts";
 import { AwaitedCopies } from "./awaited-copies.ts";
 import { SmallPulls } from "./small-pulls.ts";
@@ -67,14 +76,44 @@ export class BlobHolder implements OwnDisk {
     });
   }
 
-  async openSink(blobId: BlobId, expectedBytes: number | undefined, hasChecksum = false): Promise<BlobSink> {
+  async openSink(
+    blobId: BlobId,
+    expectedBytes: number | undefined,
+    hasChecksum = false,
+    spool?: FileExtent,
+  ): Promise<BlobSink> {
     const reservation = this.#budget.reserve(expectedBytes);
     try {
-      const writer = await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum);
+      const linking = spool && hasChecksum ? await this.#stageOver(blobId, spool) : undefined;
+      const writer = linking ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
       return this.#sink(writer, reservation);
     } catch (error) {
       reservation.release();
       throw error;
+    }
+  }
+
+  async linkParts({ blobId, parts, hashes }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
+    // Nothing is set aside: only a part that cannot be linked takes space.
+    const reservation = this.#budget.reserve(undefined);
+    const writer = await this.#options.blobs.stageLinked(blobId);
+    const sink = this.#sink(writer, reservation);
+    const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxWholeBytes;
+    const hash = hashes ? (isLarge ? hashBeside() : hashHere()) : undefined;
+    const onChunk = async (chunk: Uint8Array, isCopied: boolean) => {
+      signal.throwIfAborted();
+      this.#requireOpen();
+      if (isCopied) reservation.take(chunk.length);
+      await hash?.add([chunk]);
+    };
+    try {
+      for (const part of parts) await writer.append(part, onChunk);
+      return { ...sink, checksum: writer.finish(), sha256: await hash?.digest() };
+    } catch (error) {
+      await sink.abort();
+      throw error;
+    } finally {
+      hash?.drop();
     }
   }
 
@@ -167,6 +206,16 @@ export class BlobHolder implements OwnDisk {
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(this.#pulls.values());
+  }
+
+  /** Undefined where the spool is better copied into a segment, or cannot be linked. */
+  async #stageOver(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
+    const { blobs } = this.#options;
+    if (spool.sizeBytes <= blobs.smallBytes) return undefined;
+    const writer = await blobs.stageLinked(blobId);
+    if (await writer.link(spool)) return writer;
+    await writer.cancel();
+    return undefined;
   }
 
   #sink(writer: BlobWriter, reservation: Reservation): BlobSink {

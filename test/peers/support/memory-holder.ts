@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
+import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type BlobId, type NodeId, type Staged, staged } from "../../../node/base/ids.ts";
+import { type BlobId, type NodeId, type Sha256, type Staged, staged } from "../../../node/base/ids.ts";
 import type { BlobFacts } from "../../../node/catalog/types.ts";
-import type { BlobSink, LocalHolder } from "../../../node/storage/holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
 /** A node's disk in memory: keeps what it is given, checks every digest, and can be told to misbehave as disks do. */
@@ -30,6 +31,20 @@ export class MemoryHolder implements LocalHolder {
 
   constructor(node: NodeId) {
     this.#node = node;
+  }
+
+  async linkParts({ blobId, parts, hashes }: LinkRequest): Promise<LinkedParts> {
+    const held = parts.map((part) => this.blobs.get(part.blobId)?.bytes);
+    if (!held.every((bytes) => bytes !== undefined)) throw new DepositoError("blob-not-found", "a part is not here");
+    const whole = Buffer.concat(held);
+    const sink = await this.openSink(blobId);
+    await sink.write([whole]);
+    const sha256 = hashes ? (createHash("sha256").update(whole).digest("hex") as Sha256) : undefined;
+    const commit: LinkedParts["commit"] = (facts, checksum) => {
+      this.checksums.push(checksum);
+      return sink.commit(facts);
+    };
+    return { ...sink, commit, sha256, checksum: crc32(whole) };
   }
 
   async openSink(blobId: BlobId): Promise<BlobSink> {

@@ -29,6 +29,7 @@ import { readDocument } from "../read-document.ts";
 import { mayAddObject } from "../rights.ts";
 import type { XmlFields } from "../xml.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
+import { combinedCrc } from "./combined-crc.ts";
 import {
   type ClientUploads,
   clientUploads,
@@ -42,6 +43,8 @@ import {
 } from "./unfinished.ts";
 
 const minPartBytes = 5 * 1024 * 1024;
+/** A smaller object is written again, which costs less than the folder and the syncs of a linked blob. */
+const minLinkedBytes = 1024 * 1024;
 
 /** All that S3 has. One that was not kept for a part is refused as a wrong one. */
 const checksumNames = [
@@ -164,9 +167,11 @@ async function makeObject(
       "InvalidRequest",
       `x-amz-mp-object-size is ${String(awaited)}, and the parts have ${sizeBytes} bytes`,
     );
-  const full = upload.checksum?.of === "bytes" ? startChecksum(upload.checksum.algorithm) : undefined;
+  const derived = checksumFromParts(upload, parts);
+  const full = upload.checksum && derived === undefined ? startChecksum(upload.checksum.algorithm) : undefined;
+  const checksum = () => (upload.checksum && full ? checksumOfBytes(upload.checksum.algorithm, full) : derived);
   const expectWhole = () => {
-    const { algorithm, value } = checksumOf(upload, parts, full) ?? {};
+    const { algorithm, value } = checksum() ?? {};
     const field = algorithm && checksumField(algorithm);
     const said = field && exchange.request.headers[field];
     // Of a checksum of checksums some leave out how many there are.
@@ -179,10 +184,12 @@ async function makeObject(
   const { record } = await options.depot.deposit({
     name: fileNameOf(exchange),
     body: joined(completion, full, expectWhole),
+    // A checksum that the parts do not yield needs the bytes to pass this node.
+    parts: full === undefined && sizeBytes >= minLinkedBytes ? parts : undefined,
     declaredBytes: sizeBytes,
     declaredSha256: undefined,
     terms: termsOf(upload),
-    found: () => foundIn(upload, parts, full),
+    found: () => foundIn(upload, parts, checksum()),
     preconditions: { ifMatch: ifMatch ?? begun?.ifMatch, ifNoneMatch: ifNoneMatch ?? begun?.ifNoneMatch },
     isNewVersion: true,
     blobId,
@@ -224,12 +231,12 @@ async function* joined(
   }
 }
 
-function foundIn(upload: Upload, parts: readonly FileRecord[], full: RunningChecksum | undefined): FileAttributes {
+function foundIn(upload: Upload, parts: readonly FileRecord[], checksum: Checksum | undefined): FileAttributes {
   const { algorithm } = upload.checksum ?? {};
   const ofParts = parts.map(({ attributes }) => attributes?.checksum);
   return {
     s3Tag: tagOfParts(parts.map(tagOf)),
-    checksum: checksumOf(upload, parts, full),
+    checksum,
     partSizes: parts.map(({ blob }) => blob.sizeBytes),
     partChecksums: ofParts.every((each) => each !== undefined && each.algorithm === algorithm)
       ? joinPartChecksums(ofParts)
@@ -243,14 +250,11 @@ function tagOfParts(tags: readonly string[]): string {
   return `${md5.digest("hex")}-${tags.length}`;
 }
 
-function checksumOf(
-  { checksum }: Upload,
-  parts: readonly FileRecord[],
-  full: RunningChecksum | undefined,
-): Checksum | undefined {
+/** Undefined where the upload has none, or it can only be computed from the bytes. */
+function checksumFromParts({ checksum }: Upload, parts: readonly FileRecord[]): Checksum | undefined {
   if (checksum === undefined) return undefined;
   const { algorithm, of } = checksum;
-  if (full !== undefined) return checksumOfBytes(algorithm, full);
+  if (of === "bytes") return combinedCrc(algorithm, parts);
   const running = startChecksum(algorithm);
   for (const part of parts) running.update(Buffer.from(part.attributes?.checksum?.value ?? "", "base64"));
   return { algorithm, of, value: `${running.digest().toString("base64")}-${parts.length}` };

@@ -62,12 +62,17 @@ export async function writeUpload(uploads: ClientUploads, id: string, upload: Up
   await depositHidden(uploads, uploadName(id), {
     body: [bytes],
     declaredBytes: bytes.length,
-    // A count that cannot be is refused before the bytes are sent. One replica would be too few to go on with when its node dies.
+    // A count that cannot be is refused before the bytes are sent.
     terms: {
-      replicas: upload.replicas === 1 ? undefined : upload.replicas,
+      replicas: replicasWhileUnfinished(upload),
       attributes: intendedFor(nameIn(upload)),
     },
   });
+}
+
+/** That of the object, so that each of its holders has the parts. One replica would be too few to go on with when its node dies. */
+function replicasWhileUnfinished({ replicas }: Upload): Upload["replicas"] {
+  return replicas === 1 ? undefined : replicas;
 }
 
 /** @throws {S3Error} `NoSuchUpload` */
@@ -146,14 +151,15 @@ export function completedUpload(id: string, parts: readonly FileRecord[]): Compl
 /** @throws {S3Error} `NoSuchUpload`: it ended while the part was on its way */
 export async function writePart(
   uploads: ClientUploads,
-  at: { readonly id: string; readonly part: number },
+  at: { readonly id: string; readonly part: number; readonly upload: Upload },
   request: Pick<DepositRequest, "body" | "declaredBytes" | "found" | "wantBody"> &
     Partial<Pick<DepositRequest, "declaredSha256" | "copies">>,
 ): Promise<FileRecord> {
   try {
     // The log refuses a part of an upload that has ended, which nothing would remove any more.
     const completes = completedUpload(at.id, []);
-    return await depositHidden(uploads, partName(at.id, at.part), { ...request, completes });
+    const terms = { replicas: replicasWhileUnfinished(at.upload) };
+    return await depositHidden(uploads, partName(at.id, at.part), { ...request, terms, completes });
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw noSuchUpload(at.id);
     throw error;
