@@ -277,7 +277,7 @@ export class DepositoClient extends ClusterView {
     return withState(await this.connection.askJson(ask, record));
   }
 
-  /** Gives a file another name, in the place of one that is there; its bytes stay where they are. */
+  /** Gives a file another name, in the place of one that is there. Its bytes are copied only if it is an S3 version. */
   async move(name: string, newName: string, options: MoveOptions = {}): Promise<FileRecordJson> {
     const { overwrite, ...others } = options;
     return await this.edit(name, { name: newName, overwrite }, others);

@@ -16,8 +16,9 @@ export function addMv(program: Command): void {
       .command("mv <name> <to>")
       .summary("give a file or a folder another name")
       .description(
-        "Gives a file another name; no bytes are copied. A name that ends with / is a folder, with everything in it.\n" +
-          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.",
+        "Gives a file another name. A name that ends with / is a folder, with everything in it.\n" +
+          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.\n" +
+          "No bytes are copied, except in a bucket with S3 versioning: there the version stays with its old name.",
       )
       .option("--new", "only where no file of the new name is there yet"),
     { "--new": "always" },

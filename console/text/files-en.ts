@@ -140,7 +140,7 @@ export const filesEn = {
     move: "Move",
     moveTitle: (files: number, size: string) =>
       files === 1 ? `Move 1 file of ${size}` : `Move ${count(files)} files, ${size} in all`,
-    moveDetail: "Files that have the same name there are not replaced. No bytes are copied.",
+    moveDetail: "Files that have the same name there are not replaced. Only S3 versions are copied.",
     toFolder: "To the folder",
     intoItself: "A folder cannot go into itself.",
     keep: "Replicas",

@@ -140,7 +140,7 @@ export const filesPt: FilesText = {
     move: "Mover",
     moveTitle: (files, size) =>
       files === 1 ? `Mover 1 arquivo de ${size}` : `Mover ${count(files)} arquivos, ${size} ao todo`,
-    moveDetail: "Arquivos que lá têm o mesmo nome não são substituídos. Nenhum byte é copiado.",
+    moveDetail: "Arquivos que lá têm o mesmo nome não são substituídos. Só as versões do S3 são copiadas.",
     toFolder: "Para a pasta",
     intoItself: "Uma pasta não pode ir para dentro dela mesma.",
     keep: "Réplicas",

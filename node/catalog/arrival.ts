@@ -10,7 +10,15 @@ import { countOf, type StandingCount, type StandingTerms } from "./file-terms.ts
 import { rulesOfClient } from "./folders/lookup.ts";
 import { noteArrival } from "./folders/write.ts";
 import { isS3Version, namedAtOf } from "./history/entries.ts";
-import { addMarker, addMove, asNoncurrent, type NameChange, retire, vacateNull } from "./history/write.ts";
+import {
+  addMarker,
+  addMove,
+  asNoncurrent,
+  inheritedNamedAt,
+  type NameChange,
+  retire,
+  vacateNull,
+} from "./history/write.ts";
 import { countPresent } from "./holders.ts";
 import { type CommandTime, refuseShorterLock } from "./locks.ts";
 import { type FileName, nameBefore } from "./names.ts";
@@ -136,7 +144,10 @@ export function keepsCountOnMove(source: FileRecord, from: Rules, to: Rules): bo
 /** What arrives, as far as its command decides it. `attributes.isPublic` means that it shall be public here. */
 export type Content = StandingTerms & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
 
-/** Makes the content the current version of its name. `requested`: the attributes that the command itself names. */
+/**
+ * Makes the content the current version of its name. `source`: the version that moves here; if the content has another blob, that
+ * is its copy, and its own name is deleted. `requested`: the attributes that the command itself names.
+ */
 export function arrive(
   draft: Draft,
   arrival: Arrival,
@@ -146,7 +157,9 @@ export function arrive(
   const { index, clientId, name, rules, time, current } = arrival;
   const at = Math.max(time.at, current?.updatedAt ?? 0, source?.updatedAt ?? 0);
   const { createdAt = current?.createdAt ?? time.at, attributes: given, ...facts } = content;
-  const namedAt = current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current);
+  const namedAt =
+    inheritedNamedAt(draft, arrival) ??
+    (current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current));
   const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time) : given;
   const record: FileRecord = {
     clientId,
@@ -161,19 +174,27 @@ export function arrive(
     ...(attributes?.isPublic === true ? { aclEpoch: epochForAcl(draft, index, clientId, name) } : {}),
   };
   if (current !== undefined) retire(draft, arrival, current, asNoncurrent(arrival, current, "replaced"));
-  draft.changeFile(source, record);
+  draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
   if (record.s3Version === undefined) vacateNull(draft, arrival);
   if (source !== undefined) leave(draft, arrival, source, record);
   if (arrival.client?.folders !== undefined) noteArrival(draft, index, clientId, name);
   return record;
 }
 
-/** Records in the history of the source's name where it went. */
+function isSameBlob(source: FileRecord | undefined, { blob }: FileRecord): boolean {
+  return source?.blob.blobId === blob.blobId;
+}
+
+/** Records in the history of the source's name where it went, or that it was deleted there. */
 function leave(draft: Draft, arrival: Arrival, source: FileRecord, record: FileRecord): void {
   const name = nameBefore(source.name) ?? source.name;
   const change = { ...arrival, name, rules: rulesOfClient(draft, arrival.client, name) };
-  addMove(draft, change, source, record);
-  if (source.ended === undefined) addMarker(draft, change, source, record.name);
+  const isMoved = isSameBlob(source, record);
+  if (isMoved) addMove(draft, change, source, record);
+  else retire(draft, change, source, asNoncurrent(change, source, "removed"));
+  if (source.ended !== undefined) return;
+  const marker = addMarker(draft, change, source, isMoved ? record.name : undefined);
+  if (marker?.s3Version !== undefined) noteArrival(draft, change.index, change.clientId, name);
 }
 
 /** The default retention of a bucket shortens none that came with the file. */

@@ -206,6 +206,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       seen: { number: 11, level: 3, ...logIndex },
       expiryAt: { number: 12, level: 4, ...at },
       defaultReplicas: { number: 13, level: 4, ...replicaCount },
+      copy: { number: 14, level: 4, ...rowOf({ blobId, sizeBytes: whole, sha256, copies }) },
     },
   },
   remove: {

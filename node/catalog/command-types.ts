@@ -7,7 +7,7 @@ import type { FileName } from "./names.ts";
 import type { PublicationChange, PublicName } from "./publications.ts";
 import type { FolderRules, RulesChange } from "./rules.ts";
 import type { SecretMark } from "./secret-mark.ts";
-import type { MemberFacts, WallMs } from "./types.ts";
+import type { BlobFacts, MemberFacts, WallMs } from "./types.ts";
 
 /** A copy that a node has made durable. Each incarnation of a node numbers its copies from the start. */
 export interface Copy {
@@ -192,6 +192,8 @@ export type Command =
       readonly mayShorten?: true | undefined;
       /** For a move into a folder without a rule for the count. */
       readonly defaultReplicas?: ReplicaCount | undefined;
+      /** For a move of a version that stays in the history of its name: the same bytes as a new blob, for the new name. */
+      readonly copy?: (BlobFacts & { readonly copies: readonly Copy[] }) | undefined;
       /** The count is that of a rule, and is ignored where one was asked for. */
       readonly isByRule?: true | undefined;
       /** As in `deposit`. */

@@ -11,12 +11,13 @@ import {
 } from "./arrival.ts";
 import { type FileAttributes, withAttributes } from "./attributes.ts";
 import { refuseByClient } from "./decide-client.ts";
+import { type DepositWithBytes, discardCopies, factsOf, hasBytes, placeCopies } from "./deposit-copies.ts";
 import { refuseDestruction, refuseWeakening } from "./destruction.ts";
 import type { Draft } from "./draft.ts";
 import { originOf, redescribe } from "./file-changes.ts";
-import { countOf, type FileTerms, withTerms } from "./file-terms.ts";
+import { countOf, type FileTerms, type StandingTerms, withTerms } from "./file-terms.ts";
 import { rulesOfClient } from "./folders/lookup.ts";
-import { isS3Version } from "./history/entries.ts";
+import { staysInHistory } from "./history/write.ts";
 import { countPresent } from "./holders.ts";
 import { expiryTime } from "./locks.ts";
 import { storingMembers } from "./members.ts";
@@ -26,7 +27,7 @@ import { migrateVersion } from "./released/migrate.ts";
 import { recountHolders, refuseByCount } from "./replica-count.ts";
 import { ruleWork } from "./rule-work.ts";
 import { readClient, readFile, readFileOf } from "./tables.ts";
-import type { CatalogView, CommandOf, FileContext, FileRecord, Outcome } from "./types.ts";
+import type { CatalogView, ClientTotals, CommandOf, FileContext, FileRecord, Outcome } from "./types.ts";
 import { epochForAcl, staysPublic } from "./visibility.ts";
 
 type Edit = CommandOf<"edit">;
@@ -49,7 +50,7 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
     refuseByRecord(edit.preconditions, file, level) ??
     refuseByNewName(draft, edit);
   if (refusal !== undefined) return refusal;
-  if (newName !== name) return relocate(draft, arrivalAt(draft, context, edit, newName), file, edit);
+  if (newName !== name) return move(draft, arrivalAt(draft, context, edit, newName), file, edit);
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
   // The rule may have been changed since it was read, or another count have been asked for.
   const now = { nowMs: expiryTime(edit), mostReplicas: storingMembers(members).length };
@@ -98,10 +99,15 @@ export function decideRestore(draft: Draft, context: FileContext, restore: Comma
   const sourceName = nameBefore(source.name) ?? source.name;
   if (sourceName !== name && (restore.within === undefined || !sourceName.startsWith(restore.within)))
     return refuse("precondition-failed", "this version was moved meanwhile");
-  if (isS3Version(source)) return refuse("precondition-failed", "this has become a version of S3 meanwhile");
+  if (staysInHistory(source, rulesOfClient(draft, client, sourceName), restore))
+    return refuse("precondition-failed", "this has become a version of S3 meanwhile");
   if (restore.seen !== undefined && current !== undefined && originOf(current).version > restore.seen)
     return refuse("precondition-failed", "the file was changed meanwhile");
-  return refuseLoss(arrival) ?? relocate(draft, arrival, source, restore);
+  return (
+    refuseLoss(arrival) ??
+    refuseMove(arrival, source, { isCopied: false, uncounted: draft.counts.clients.get(clientId) }) ??
+    relocate(draft, arrival, source, restore)
+  );
 }
 
 interface Relocation extends FileTerms<ReplicaCount> {
@@ -109,21 +115,42 @@ interface Relocation extends FileTerms<ReplicaCount> {
   readonly defaultReplicas?: ReplicaCount | undefined;
 }
 
-function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Relocation): Outcome {
-  const { clientId, name, current, time } = arrival;
-  if (current !== undefined && countPresent(source.holders) === 0)
-    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
-  const refusal =
-    refuseDestruction(source, time) ??
-    refuseArrival(arrival, { sizeBytes: source.blob.sizeBytes, source }, draft.counts.clients.get(clientId));
+/**
+ * A version that stays in the history of its name is deleted there, and the new name gets the copy that the command brings.
+ * Without a copy of the file's present bytes nothing changes, and the proposer has to make one.
+ */
+function move(draft: Draft, arrival: Arrival, source: FileRecord, edit: Edit): Outcome {
+  const isCopied = staysInHistory(source, rulesOfClient(draft, arrival.client, source.name), edit);
+  const refusal = refuseMove(arrival, source, { isCopied, uncounted: draft.counts.clients.get(edit.clientId) });
   if (refusal !== undefined) return refusal;
-  const isPublic = staysPublic(draft, source, name);
-  // Only an unlocked version gets here, so a retention that it has is over.
-  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
-  const terms = withTerms(
-    { ...countAfterMove(draft, arrival, source, change), contentType: source.contentType, attributes },
-    change,
-  );
+  if (!isCopied) return relocate(draft, arrival, source, edit);
+  const { copy, defaultReplicas = source.replicas } = edit;
+  if (copy === undefined) return { type: "bytes-needed" };
+  const deposit: DepositWithBytes = { ...edit, ...copy, type: "deposit", name: arrival.name, defaultReplicas };
+  if (!hasBytes(source, deposit)) return { type: "bytes-needed" };
+  const terms = termsAfterMove(draft, arrival, source, edit);
+  const holders = placeCopies(deposit, terms.replicas, draft.group.members);
+  if ("type" in holders) return holders;
+  const content = { ...terms, blob: factsOf(deposit), holders, createdAt: source.createdAt };
+  const record = arrive(draft, arrival, content, { source, requested: edit.attributes });
+  discardCopies(draft, deposit, holders);
+  return { type: "edited", record };
+}
+
+/** `isCopied`: the source stays, so the bytes count twice. `uncounted`: as for `refuseArrival`. */
+export function refuseMove(
+  arrival: Arrival,
+  source: FileRecord,
+  { isCopied, uncounted }: { readonly isCopied: boolean; readonly uncounted?: ClientTotals | undefined },
+): Outcome | undefined {
+  if (arrival.current !== undefined && countPresent(source.holders) === 0)
+    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
+  const incoming = { sizeBytes: source.blob.sizeBytes, source: isCopied ? undefined : source };
+  return refuseDestruction(source, arrival.time) ?? refuseArrival(arrival, incoming, uncounted);
+}
+
+function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Relocation): Outcome {
+  const terms = termsAfterMove(draft, arrival, source, change);
   const holders = recountHolders(source, terms.replicas, change.ranking, draft.group);
   const content = { ...terms, blob: source.blob, holders, createdAt: source.createdAt };
   const migrated = migrateVersion(draft, source);
@@ -131,6 +158,16 @@ function relocate(draft: Draft, arrival: Arrival, source: FileRecord, change: Re
     type: "edited",
     record: arrive(draft, arrival, content, { source: migrated, requested: change.attributes }),
   };
+}
+
+function termsAfterMove(draft: Draft, arrival: Arrival, source: FileRecord, change: Relocation): StandingTerms {
+  const isPublic = staysPublic(draft, source, arrival.name);
+  // Only an unlocked version gets here, so a retention that it has is over.
+  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
+  return withTerms(
+    { ...countAfterMove(draft, arrival, source, change), contentType: source.contentType, attributes },
+    change,
+  );
 }
 
 function countAfterMove(draft: Draft, arrival: Arrival, source: FileRecord, { defaultReplicas }: Relocation) {

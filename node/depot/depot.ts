@@ -83,13 +83,13 @@ export function createDepot(node: DepotOptions): RunningDepot {
   });
   const single = {
     deposit: depositNow,
-    edit: (request: EditRequest) => clients.during(() => edit(options, ledger, request)),
+    edit: (request: EditRequest) => clients.during(() => edit(door, ledger, request)),
     remove: (name: FileName, terms: RemovalTerms) => clients.during(() => remove(options, name, terms)),
   };
   const folders = { ...options, pace: promptTime, turns, files: single };
   return {
     ...single,
-    ...inBatches({ replication, turns: new Turns(options.clock, 1) }, single),
+    ...inBatches({ replication, clock, turns: new Turns(options.clock, 1) }, single),
     registerClient: (label, asked) => registerClient({ ...options, signers }, label, asked),
     authenticate: (credentials) => authenticate(checked, credentials),
     authenticateAhead: (credentials) => authenticateAhead(checked, credentials),

@@ -54,6 +54,8 @@ export interface EditRequest extends Asked {
   readonly newName?: FileName | undefined;
   /** Refused where a file of the new name is there. */
   readonly replacesNone?: true | undefined;
+  /** Called when a move begins to copy the file's bytes, which may take long. */
+  readonly onCopy?: (() => void) | undefined;
   /** Against the record's tag `"v<version>"`. */
   readonly preconditions: Preconditions;
 }

@@ -20,8 +20,10 @@ export interface SlowDocument<T> {
   readonly write: (result: T) => string;
   /** Answers as usual, where the work was quick. */
   readonly send: (result: T) => void;
-  /** Of the whole document; left out: 64 KiB. */
+  /** Of the whole document; left out: 64 KiB. Infinite: no length is declared, for clients that must parse the document anyway. */
   readonly longestBytes?: number;
+  /** While this is false the answer does not begin, so that a late refusal keeps its status. */
+  readonly mayBegin?: () => boolean;
 }
 
 /**
@@ -32,7 +34,8 @@ export interface SlowDocument<T> {
  */
 export async function answerInTime<T>(exchange: Exchange, work: Promise<T>, document: SlowDocument<T>): Promise<void> {
   const { response, clock } = exchange;
-  const { headers, opening, write, send, longestBytes = usualBytes } = document;
+  const { headers, opening, write, send, longestBytes = usualBytes, mayBegin } = document;
+  const hasLength = Number.isFinite(longestBytes);
   // The length is said, and filled with white space behind the document: a proxy that asks by HTTP/1.0, as nginx does by
   // default, sees by nothing else that an answer was broken off.
   const begunBytes = mostSpaces + longestBytes;
@@ -42,10 +45,10 @@ export async function answerInTime<T>(exchange: Exchange, work: Promise<T>, docu
     leftBytes -= text.length;
   };
   const stop = repeatedly(clock, sayEveryMs, () => {
-    if (response.destroyed || leftBytes <= longestBytes) return;
+    if (response.destroyed || (hasLength && leftBytes <= longestBytes) || mayBegin?.() === false) return;
     if (!response.headersSent) {
       // A proxy that gathers the answer would keep the white space to itself.
-      const length = { "Content-Length": begunBytes, "X-Accel-Buffering": "no" };
+      const length = { ...(hasLength && { "Content-Length": begunBytes }), "X-Accel-Buffering": "no" };
       beginReply(response, 200, { ...securityHeaders, ...headers, ...length });
       say(opening);
     }
@@ -54,8 +57,9 @@ export async function answerInTime<T>(exchange: Exchange, work: Promise<T>, docu
   try {
     const result = await work;
     if (!response.headersSent) return send(result);
-    const rest = Buffer.alloc(leftBytes, " ");
-    rest.write(write(result).slice(opening.length));
+    const text = write(result).slice(opening.length);
+    const rest = Buffer.alloc(hasLength ? leftBytes : Buffer.byteLength(text), " ");
+    rest.write(text);
     response.end(rest);
   } finally {
     stop();

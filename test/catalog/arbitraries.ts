@@ -480,6 +480,12 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       countsAs: fc.constant("replaced" as const),
       seen: anyWhole.map(logIndex),
       defaultReplicas: anyCount,
+      copy: record({
+        blobId: anyBlobId,
+        sizeBytes: anyWhole,
+        sha256: anySha256,
+        copies: fc.array(record({ node: anyNode, life: anyLife, staged: anyStaged }), { maxLength: 1 }),
+      }),
       expiryAt: anyWhole,
       mayShorten: fc.constant(true as const),
       ...asked,

@@ -8,7 +8,7 @@ import type { FileCommand } from "../../node/catalog/types.ts";
 import { accessTo, mayRead } from "../../node/catalog/visibility.ts";
 import { checkCatalog } from "./checker.ts";
 import { ann, count, deposit, edit, id, n1, n2, n3, refusal, remove, TestCatalog } from "./fixture.ts";
-import { byKey, entriesOf, historyOf, put, removalOf, restore, setRules } from "./history-fixture.ts";
+import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "./history-fixture.ts";
 
 const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ranking: [n1, n2, n3], defaultReplicas: count(2), ...fields });
@@ -164,13 +164,13 @@ test("Visibility: an ACL from before an unpublish is revived by nothing but sett
   for (const [at, name] of ["b/stays", "b/moves", "b/again"].entries()) put(catalog, name, "x", at + 1, open);
   catalog.apply({ type: "set-publication", clientId: ann, folder: "b/", name: null });
   publishAcls(catalog, "b/");
-  catalog.apply(move("b/moves", "c/moved"));
+  catalog.apply(move("b/moves", "c/moved", copyOf("x", 5)));
   catalog.apply(deposit("x", 4, [n1, n2], { name: "b/again", renews: id<BlobId>(3) }));
   assert.deepEqual(
     ["b/stays", "c/moved", "b/again"].map((name) => isPublic(catalog, name)),
     [false, false, false],
   );
   catalog.apply(edit({ name: "b/stays", ...open }));
-  catalog.apply(move("b/stays", "c/public"));
+  catalog.apply(move("b/stays", "c/public", copyOf("x", 6)));
   assert.equal(isPublic(catalog, "c/public"), true);
 });

@@ -23,6 +23,12 @@ export function put(catalog: TestCatalog, name: string, content: string, blob: n
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
 
+/** What a move brings as the copy of a file with this content. */
+export function copyOf(content: string, blob: number) {
+  const { blobId, sizeBytes, sha256, copies } = deposit(content, blob, [n1, n2]) as CommandOf<"deposit">;
+  return { copy: { blobId, sizeBytes, sha256, copies } };
+}
+
 /** The fields of a command that a new key of the client proves. */
 export function byKey(catalog: TestCatalog, can: Right, folder = "") {
   const serial = catalog.next;

@@ -10,7 +10,7 @@ import { isCurrent } from "../../node/depot/history/reader.ts";
 import { isListed } from "../../node/depot/history/s3-find.ts";
 import { checkCatalog } from "./checker.ts";
 import { ann, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "./fixture.ts";
-import { byKey, entriesOf, historyOf, put, removalOf, restore, setRules } from "./history-fixture.ts";
+import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "./history-fixture.ts";
 
 const name = "b/a";
 const versioned = () => setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
@@ -144,12 +144,41 @@ test("History: what a name held at a time is told through moves, or that it is n
   checkCatalog(catalog);
 });
 
-test("History: a file that is moved out of a versioned bucket leaves a delete marker, so no older version shows", () => {
+test("History: an S3 version stays under a delete marker when it is moved, and only a copy of its bytes arrives", () => {
   const catalog = versioned();
   put(catalog, name, "one", 1);
   put(catalog, name, "two", 2);
-  catalog.apply(move(name, "elsewhere"));
-  assert.deepEqual([historyOf(catalog, name), catalog.file("elsewhere")?.s3Version], ["- >elsewhere 1", undefined]);
+  for (const fields of [{}, copyOf("one", 3)])
+    assert.equal(catalog.apply(move(name, "elsewhere", fields)).type, "bytes-needed");
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "elsewhere")], ["2* 1", ""]);
+  catalog.apply(move(name, "elsewhere", copyOf("two", 4)));
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "elsewhere")], ["- 2 1", "4*"]);
+  assert.equal(catalog.file("elsewhere")?.s3Version, undefined);
+  checkCatalog(catalog);
+});
+
+test("History: neither a move nor a restore takes along the version `null` of a bucket with versioning", () => {
+  const catalog = withUndo();
+  put(catalog, name, "one", 1);
+  setRules(catalog, "b/", { s3Versions: "enabled" });
+  assert.equal(catalog.apply(move(name, "b/other")).type, "bytes-needed");
+  assert.equal(refusal(catalog.apply(restore("b/other", 1, { within: "b/" }))), "precondition-failed");
+  // The marker of a suspended bucket would replace it, so S3 loses nothing by the move.
+  setRules(catalog, "b/", { s3Versions: "suspended" });
+  catalog.apply(move(name, "b/other"));
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "b/other")], ["-null >b/other", "1*"]);
+  checkCatalog(catalog);
+});
+
+test("History: the copy of a moved S3 version needs quota, and a locked one does not move", () => {
+  const catalog = versioned();
+  put(catalog, name, "four", 1);
+  put(catalog, "b/held", "x", 2, { attributes: { isHeld: true } });
+  assert.equal(refusal(catalog.apply(move("b/held", "b/other", copyOf("x", 3)))), "forbidden");
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 8 });
+  assert.equal(refusal(catalog.apply(move(name, "b/other", copyOf("four", 4)))), "not-enough-space");
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 9 });
+  assert.equal(catalog.apply(move(name, "b/other", copyOf("four", 5))).type, "edited");
   checkCatalog(catalog);
 });
 

@@ -155,7 +155,7 @@ test("Purge: a folder's history goes in a few entries; a locked version stays be
   const { replication } = cluster.node(0);
   const before = replication.applied;
   const purged = await depot.versions.purgeFolder({ grant, prefix: "d/", after: undefined });
-  assert.deepEqual([purged, replication.applied - before], [{ versions: 5, bytes: 15, locked: 1, next: undefined }, 2]);
+  assert.deepEqual([purged, replication.applied - before], [{ versions: 6, bytes: 18, locked: 1, next: undefined }, 2]);
   assert.deepEqual(
     (await s3Entries("d/held")).map(({ type }) => type),
     ["marker", "version"],

@@ -5,6 +5,12 @@ import { describe, run } from "./run.ts";
 import { startNodes } from "./server.ts";
 import type { Step } from "./steps.ts";
 
+const suspended: readonly Step[] = [
+  { verb: "createBucket", bucket: "alpha" },
+  { verb: "versioning", bucket: "alpha", status: "Enabled" },
+  { verb: "versioning", bucket: "alpha", status: "Suspended" },
+];
+
 const faults: Readonly<Record<string, readonly Step[]>> = {
   "a moved file does not keep the count that a rule gave it for its age": [
     { verb: "rule", folder: "alpha/", rules: { later: { afterDays: 1, replicas: 1 } } },
@@ -53,6 +59,44 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "move", name: "alpha/d/c", to: "alpha/a" },
     { verb: "versioning", bucket: "alpha", status: "Enabled" },
     { verb: "revertFolder", folder: "", back: 1 },
+  ],
+  "a revert reports content as lost whose delete marker null was replaced": [
+    ...suspended,
+    { verb: "s3Put", name: "alpha/d/b", size: 10 },
+    { verb: "delete", name: "alpha/d/b" },
+    { verb: "s3Put", name: "alpha/d/b", size: 40 },
+    { verb: "revertFile", name: "alpha/d/b", back: 2 },
+  ],
+  "a revert reports content as lost whose delete marker null was replaced by another": [
+    ...suspended,
+    { verb: "s3Put", name: "alpha/d/b", size: 10 },
+    { verb: "s3Delete", name: "alpha/d/b" },
+    { verb: "s3Delete", name: "alpha/d/b" },
+    { verb: "revertFolder", folder: "alpha/", back: 1 },
+  ],
+  "while versioning is suspended the history is complete only as far as the undo history": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    ...suspended,
+    { verb: "s3Put", name: "alpha/d/b", size: 10 },
+    { verb: "delete", name: "alpha/d/b" },
+    { verb: "s3Put", name: "alpha/d/b", size: 40 },
+    { verb: "wait", hours: 49 },
+    { verb: "revertFolder", folder: "alpha/", back: 2 },
+  ],
+  "a replaced S3 version that is kept for 0 days frees its quota at once": [
+    { verb: "createBucket", bucket: "alpha", lock: true },
+    { verb: "rule", folder: "alpha/", rules: { keepVersionsDays: 0 } },
+    { verb: "put", name: "alpha/d/b", size: 30 },
+    { verb: "put", name: "alpha/a", size: 20 },
+    { verb: "quota", bytes: 80 },
+    { verb: "s3Put", name: "alpha/d/b", size: 40 },
+  ],
+  "a moved S3 version stays under its old name, and a revert brings it back after its copy was deleted by id": [
+    { verb: "createBucket", bucket: "alpha", lock: true },
+    { verb: "s3Put", name: "alpha/d/b", size: 30, public: true, tag: "blue" },
+    { verb: "move", name: "alpha/d/b", to: "alpha/a" },
+    { verb: "s3Delete", name: "alpha/a", version: 0 },
+    { verb: "restore", name: "alpha/d/b", version: 0 },
   ],
 };
 

@@ -302,14 +302,12 @@ export class Model extends Store {
     if (file.name === to) return;
     refuseIf(this.isLocked(file), "locked");
     const publicIn = this.hasPublicAcl(file) && this.hasAclsOn(to) ? this.bucket(to).epoch : undefined;
-    const pointer = this.depart(file);
+    // As a move by S3 does, it leaves an S3 version under a delete marker, and the new name gets a copy.
+    const pointer = this.#isS3Version(file) ? undefined : this.depart(file);
     this.remove(file.name);
-    pointer.to = this.arrive(
-      to,
-      { ...file, publicIn, retention: undefined, hold: undefined },
-      false,
-      this.countAfterMove(file, to),
-    ).serial;
+    const content = { ...file, publicIn, retention: undefined, hold: undefined };
+    const { serial } = this.arrive(to, content, false, this.countAfterMove(file, to));
+    if (pointer !== undefined) pointer.to = serial;
   }
 
   #s3Delete({ name, version, bypass }: Step<"s3Delete">, by: Actor): void {

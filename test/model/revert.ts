@@ -49,7 +49,7 @@ export function revert(
     const isSame = !isGone && readAlike(source, file);
     if (answer?.lostNames?.includes(name) === true) {
       // Beyond the history, a name without a file cannot be told from one whose file left no trace.
-      const isUnknown = then === undefined && !isComplete;
+      const isUnknown = then === undefined && (!isComplete || store.state.forgotten.has(name));
       assert.ok(
         isGone || isUnknown || (!isSame && wouldDestroy(store, name)),
         `${name} is reported as lost, but can be reverted`,

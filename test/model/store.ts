@@ -93,6 +93,8 @@ export class Store {
     /** Everyone reads what begins with `prefix` in the folder. */
     published: {} as Partial<Record<PublicFolder, { prefix: string; list: boolean } | undefined>>,
     quota: Number.POSITIVE_INFINITY,
+    /** Names of which a delete marker was replaced for good, so that it is not known when they had no file. */
+    forgotten: new Set<Name>(),
   };
 
   next(): number {
@@ -254,12 +256,16 @@ export class Store {
     if (before !== undefined) Object.assign(before, { endedAt: this.now, ended: how });
     const s3 = status === "Enabled" ? "id" : "null";
     const replaced = s3 === "null" ? this.history(name).find((entry) => entry.s3 === "null") : undefined;
-    if (replaced?.kind === "marker") this.destroy(replaced);
-    else if (replaced !== undefined) {
+    if (replaced?.kind === "marker") {
+      this.destroy(replaced);
+      if (!this.keepsUndo(name)) this.state.forgotten.add(name);
+    } else if (replaced !== undefined) {
       if (this.keepsUndo(name)) replaced.s3 = undefined;
       else if (spares && versioned) Object.assign(replaced, { s3: "id", id: undefined });
       else this.destroy(replaced);
     }
+    // A rule of 0 days keeps nothing, so the quota is free at once.
+    if (before !== undefined && this.keepMs(before) === 0 && !this.isLocked(before)) this.destroy(before);
     return { serial: this.next(), name, since: this.now, s3 };
   }
 

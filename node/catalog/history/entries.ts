@@ -37,7 +37,7 @@ interface EventFacts {
   readonly position: Version;
   readonly id: BlobId;
   readonly at: WallMs;
-  /** Since when the name had had a file without a break, up to `at`; undefined if it had none. */
+  /** Since when the name had had a file without a known break, up to `at`; undefined if it had none. */
   readonly namedAt: WallMs | undefined;
   /** As of a version; for a move it only chooses the rule by which it expires. */
   readonly s3Version: FileRecord["s3Version"];
@@ -150,7 +150,7 @@ export function keptFor(rules: FileRules, entry: Pick<FileRecord, "s3Version">):
   return (isS3Version(entry) ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
 }
 
-/** Since when the name of a version had had a file without a break. */
+/** Since when the name of a version had had a file without a known break. */
 export function namedAtOf({ namedAt, createdAt }: Pick<FileRecord, "namedAt" | "createdAt">): WallMs {
   return namedAt ?? createdAt;
 }

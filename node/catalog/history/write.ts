@@ -8,11 +8,12 @@ import { type CommandTime, expiryTime, isLocked } from "../locks.ts";
 import { type FileName, formerName, nameBefore } from "../names.ts";
 import type { FileRules } from "../rules.ts";
 import { readFormerNull } from "../tables.ts";
-import type { Ending, FileRecord, WallMs } from "../types.ts";
+import type { CatalogView, Ending, FileRecord, WallMs } from "../types.ts";
 import {
   encodeEvent,
   encodeEventEnding,
   type HistoryEvent,
+  isS3Version,
   keptFor,
   keyOfEvent,
   type Marker,
@@ -65,7 +66,11 @@ function putMarkerPositions(draft: Draft, { clientId, name }: HistoryEvent, posi
 }
 
 /** What the current version becomes when it is replaced or deleted; undefined: it is destroyed. */
-export function asNoncurrent(change: NameChange, current: FileRecord, how: Ending["how"]): FileRecord | undefined {
+export function asNoncurrent(
+  change: Omit<NameChange, "index">,
+  current: FileRecord,
+  how: Ending["how"],
+): FileRecord | undefined {
   const { rules, time } = change;
   const s3Version = markOnceNoncurrent(change, current);
   const isKept = keptFor(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
@@ -78,6 +83,18 @@ export function asNoncurrent(change: NameChange, current: FileRecord, how: Endin
     namedAt: namedAtOf(current),
     s3Version,
   };
+}
+
+/**
+ * Whether a version keeps its place in the history of its name, because S3 would still list it after a deletion of the name.
+ * Another name can only get a copy of it.
+ */
+export function staysInHistory(source: FileRecord, rules: FileRules, time: CommandTime): boolean {
+  if (source.ended !== undefined) return isS3Version(source);
+  if (rules.s3Versions === undefined) return false;
+  const change = { clientId: source.clientId, name: source.name, rules, time, mustKeep: false };
+  const deleted = asNoncurrent(change, source, "removed");
+  return deleted !== undefined && isS3Version(deleted);
 }
 
 /** How S3 names the current version once it is noncurrent. While versioning is suspended, what follows replaces `null`. */
@@ -115,9 +132,25 @@ export function vacateNull(draft: Draft, change: NameChange): void {
     const s3Version = change.mustKeep ? "own" : markOfReplacedNull(change, file);
     draft.changeFile(file, s3Version === "own" || hasUndo ? { ...file, s3Version } : undefined);
   }
-  const position = readMarkerPositions(draft, clientId, name).null;
-  const marker = position === undefined ? undefined : readEvent(draft, clientId, name, { type: "marker", position });
+  const marker = readNullMarker(draft, change);
   if (marker !== undefined) changeEvent(draft, marker, hasUndo ? { ...marker, s3Version: "over" } : undefined);
+}
+
+function readNullMarker(view: CatalogView, { clientId, name }: NameChange): HistoryEvent | undefined {
+  const position = readMarkerPositions(view, clientId, name).null;
+  return position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+}
+
+/**
+ * The `namedAt` of the delete marker that `vacateNull` is about to destroy. It may be the last trace of a file, so the entry that
+ * replaces the marker takes it over: a revert then reports that file as lost. Keeping such markers would let a history grow
+ * without limit.
+ */
+export function inheritedNamedAt(view: CatalogView, change: NameChange): WallMs | undefined {
+  const { rules } = change;
+  return rules.s3Versions === "suspended" && keptFor(rules, {}) === 0
+    ? readNullMarker(view, change)?.namedAt
+    : undefined;
 }
 
 /** Records that the name has no file from now on; undefined where the folder keeps no history. `ended`: the file that it had. */
@@ -131,10 +164,10 @@ export function addMarker(
   const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
   // Without S3, the entry of the move says it all.
   if (s3Version === undefined && (movedTo !== undefined || keptFor(rules, {}) === 0)) return undefined;
+  const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
   if (s3Version === "null") vacateNull(draft, change);
   const ref = { type: "marker", position: version(change.index) } as const;
   const at = ended === undefined ? time.at : endTimeOf(ended, time);
-  const namedAt = ended && namedAtOf(ended);
   const marker: Marker = {
     ...ref,
     clientId,

@@ -86,7 +86,11 @@ export async function restoreByCopy(
 }
 
 /** Read only where no holder can copy its own replica. */
-async function* bytesOf(options: RestoreOptions, source: FileRecord, { whenLeft }: Asked): AsyncGenerator<Uint8Array> {
+export async function* bytesOf(
+  options: RetrieveOptions,
+  source: FileRecord,
+  { whenLeft }: Asked,
+): AsyncGenerator<Uint8Array> {
   const gone = new AbortController();
   const stopWatching = whenLeft?.(() => gone.abort(new DepositoError("upload-aborted", "the client went away")));
   try {

@@ -10,7 +10,7 @@ import type { LogIndex } from "../../base/ids.ts";
 import { readsAlike } from "../../catalog/attributes.ts";
 import { originOf } from "../../catalog/file-changes.ts";
 import { completeSince } from "../../catalog/folders/history-reach.ts";
-import { allFolders, rulesOf } from "../../catalog/folders/lookup.ts";
+import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { keptFor } from "../../catalog/history/entries.ts";
 import { type Past, PastFinder } from "../../catalog/history/past.ts";
 import { followMoves } from "../../catalog/history/read-entry.ts";
@@ -169,9 +169,11 @@ function onlyOver(current: FileRecord | undefined): Preconditions {
   return { ifMatch: { type: "tags", tags: [fileTag(current.blob.sha256)] }, ifNoneMatch: undefined };
 }
 
-/** How far back a name's history is complete. */
+/** How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the undo history. */
 function historyMs(rules: FileRules): number {
-  return keptFor(rules, { s3Version: rules.s3Versions === undefined ? undefined : "own" });
+  const undoMs = keptFor(rules, {});
+  const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
+  return isUndoOnly ? undoMs : keptFor(rules, { s3Version: "own" });
 }
 
 /** Where the same request was carried out before: what it did stays done, and what others have changed since stays as it is. */
@@ -233,11 +235,18 @@ class RevertWork {
     const all = await allFolders(replication.catalog, grant.clientId);
     const below = isExact === true ? [] : all.filter((each) => each.prefix.startsWith(prefix));
     const nowMs = clock.wallMs();
-    const { forgottenTo = 0 } = readClient(replication.catalog, grant.clientId) ?? {};
-    return below.reduce(
-      (latest, each) =>
-        each.rules?.keepFormerMs === undefined ? latest : Math.max(latest, completeSince([each], each.prefix, nowMs)),
-      Math.max(forgottenTo, completeSince(all, prefix, nowMs)),
+    const client = readClient(replication.catalog, grant.clientId);
+    const ruled = below
+      .filter(({ rules }) => rules?.keepFormerMs !== undefined)
+      .map((each) => completeSince([each], each.prefix, nowMs));
+    const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
+    const suspended = [prefix, ...buckets.map((each) => each.prefix)]
+      .map((name) => rulesOfClient(replication.catalog, client, name))
+      .filter(({ s3Versions }) => s3Versions === "suspended")
+      .map((rules) => nowMs - historyMs(rules));
+    return [...ruled, ...suspended].reduce(
+      (latest, each) => Math.max(latest, each),
+      Math.max(client?.forgottenTo ?? 0, completeSince(all, prefix, nowMs)),
     );
   }
 

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { Turns } from "../../base/turns.ts";
@@ -8,14 +9,20 @@ import { holdsAt } from "../../catalog/level.ts";
 import { readFile, readLevel } from "../../catalog/tables.ts";
 import type { CatalogView, FileRecord } from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
+import { fileToCopy } from "../history/move-copy.ts";
 import type { Asked } from "../types.ts";
 import { BatchOrders } from "./batch-orders.ts";
 import { formerEffects, namesOf } from "./former-effects.ts";
 import { changeOne, depositOne, eachOf, oneByOne, type SingleVerbs } from "./one-by-one.ts";
 import type { AskedOfMany, ChangeAnswer, FileChange, ManyVerbs, Result, SmallDeposit } from "./types.ts";
 
+/** Moves of S3 versions in one batch copy at the same time, and the first copy waits for the last as an orphaned blob. */
+const mostCopies = 64;
+const mostCopiedBytes = 256 * 1024 * 1024;
+
 export interface ManyOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
+  readonly clock: Pick<Clock, "wallMs">;
   /** Of the event loop: each begins the work for one batch. */
   readonly turns: Turns;
 }
@@ -25,7 +32,7 @@ export interface ManyOptions {
  * out before is answered again. In a group whose level has no batches each command is an entry.
  */
 export function inBatches(options: ManyOptions, depot: SingleVerbs): ManyVerbs {
-  const { replication, turns } = options;
+  const { replication, clock, turns } = options;
   const { catalog } = replication;
   const singly = oneByOne(depot);
   const hasBatches = () => holdsAt(readLevel(catalog), "one entry changes many files");
@@ -62,7 +69,9 @@ export function inBatches(options: ManyOptions, depot: SingleVerbs): ManyVerbs {
         return effect && repeatedChange(catalog, asked.grant.clientId, change, effect);
       };
       const act = (change: FileChange, one: Asked) => changeOne(depot, one, change);
-      for (const some of apart(changes))
+      const copied = (change: FileChange) =>
+        change.type === "edit" ? fileToCopy(catalog, asked.grant, change, clock.wallMs()) : undefined;
+      for (const some of apart(changes, copied))
         results.push(...(await (hasBatches() ? together(asked, some, act, repeat) : singly.changeMany(asked, some))));
       return results;
     },
@@ -70,16 +79,23 @@ export function inBatches(options: ManyOptions, depot: SingleVerbs): ManyVerbs {
 }
 
 /** Changes that follow each other and are of different files: only these may be decided at the same time. */
-function* apart(changes: readonly FileChange[]): Generator<readonly FileChange[]> {
+function* apart(
+  changes: readonly FileChange[],
+  copied: (change: FileChange) => FileRecord | undefined,
+): Generator<readonly FileChange[]> {
   let some: FileChange[] = [];
+  let [copies, copiedBytes] = [0, 0];
   const names = new Set<string>();
   for (const change of changes) {
     const own = namesOf(change);
-    if (own.some((name) => names.has(name))) {
+    if (copies === mostCopies || copiedBytes >= mostCopiedBytes || own.some((name) => names.has(name))) {
       yield some;
       some = [];
+      [copies, copiedBytes] = [0, 0];
       names.clear();
     }
+    const file = copied(change);
+    if (file !== undefined) [copies, copiedBytes] = [copies + 1, copiedBytes + file.blob.sizeBytes];
     some.push(change);
     for (const name of own) names.add(name);
   }

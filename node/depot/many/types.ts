@@ -19,7 +19,7 @@ export interface Together extends Pick<Replication, "propose"> {
 }
 
 /** What all files of one request have in common. The read barrier was passed before. */
-export interface AskedOfMany extends Pick<Asked, "grant" | "hasLeft" | "whenLeft"> {
+export interface AskedOfMany extends Pick<Asked, "grant" | "hasLeft" | "whenLeft">, Pick<EditRequest, "onCopy"> {
   /** Where the client may repeat the request, which then counts once for each file. */
   readonly commands?: ManyCommands | undefined;
 }

@@ -3,12 +3,14 @@ import { type ChangeResult, type ChangesAnswer, changesAnswer, changesRequest } 
 import type { Sha256 } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
-import type { ChangeAnswer, FileChange } from "../../../depot/many/types.ts";
+import type { AskedOfMany, ChangeAnswer, FileChange } from "../../../depot/many/types.ts";
 import type { Depot } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
+import type { Exchange } from "../../exchange.ts";
 import { termsIn } from "../../file-terms.ts";
 import { maxConditionLength, parsePreconditions } from "../../headers/entity-tags.ts";
-import { sendLongJson } from "../../reply.ts";
+import { jsonHeaders, sendLongJson } from "../../reply.ts";
+import { answerInTime } from "../../slow-answer.ts";
 import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
 import { documents, repeatable } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
@@ -53,21 +55,38 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
       await long.enter(grant.clientId, response, longAnswerBytes);
       const { uploadIdleMs } = config.limits;
       const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: mostBytes });
-      const asked = askedOfMany(exchange, grant);
-      const parsed = changes.map((change) => orRefused(() => parseChange(change)));
-      const answered = await amongRefused(parsed, (some) => depot.changeMany(asked, some));
-      const standings = depot.standings();
-      const standing = (record: FileRecord) => standings.of(record);
-      const isMinimal = returnMinimal.test(String(exchange.request.headers["prefer"] ?? ""));
-      const results = answered.map((result, at): ChangeResult => {
-        const { name = "" } = changes[at] ?? {};
-        if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
-        return resultOf({ standing }, name, result.answer, isMinimal);
+      let isCopying = false;
+      const asked = { ...askedOfMany(exchange, grant), onCopy: () => (isCopying = true) };
+      await answerInTime(exchange, changeAll(depot, exchange, asked, changes), {
+        headers: jsonHeaders,
+        opening: "",
+        longestBytes: Number.POSITIVE_INFINITY,
+        mayBegin: () => isCopying,
+        write: (answer) => JSON.stringify(answer),
+        send: (answer) => sendLongJson(exchange, answer),
       });
-      for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.notChanged(name);
-      sendLongJson(exchange, { results } satisfies ChangesAnswer);
     },
   };
+}
+
+async function changeAll(
+  depot: Depot,
+  { request, response }: Exchange,
+  asked: AskedOfMany,
+  changes: readonly ChangeJson[],
+): Promise<ChangesAnswer> {
+  const parsed = changes.map((change) => orRefused(() => parseChange(change)));
+  const answered = await amongRefused(parsed, (some) => depot.changeMany(asked, some));
+  const standings = depot.standings();
+  const standing = (record: FileRecord) => standings.of(record);
+  const isMinimal = returnMinimal.test(String(request.headers["prefer"] ?? ""));
+  const results = answered.map((result, at): ChangeResult => {
+    const { name = "" } = changes[at] ?? {};
+    if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
+    return resultOf({ standing }, name, result.answer, isMinimal);
+  });
+  for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.notChanged(name);
+  return { results };
 }
 
 /** @throws {DepositoError} `invalid-name`, `invalid-header` */

@@ -143,8 +143,17 @@ export function editRoute({ depot, config }: ApiOptions): Route {
         await confirm();
         return sendJson(exchange, 200, editPlanJson(await depot.planEdit(request)));
       }
-      const { record, headers } = await asPreferred(depot, exchange, await depot.edit({ ...request, confirm }));
-      sendJson(exchange, 200, recordJson(depot, record), { ETag: recordTag(record.version), ...headers });
+      let isCopying = false;
+      const edited = depot.edit({ ...request, confirm, onCopy: () => (isCopying = true) });
+      const work = edited.then((record) => asPreferred(depot, exchange, record));
+      await answerInTime(exchange, work, {
+        headers: jsonHeaders,
+        opening: "",
+        mayBegin: () => isCopying,
+        write: ({ record }) => JSON.stringify(recordJson(depot, record)),
+        send: ({ record, headers }) =>
+          sendJson(exchange, 200, recordJson(depot, record), { ETag: recordTag(record.version), ...headers }),
+      });
     },
   };
 }

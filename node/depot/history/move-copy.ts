@@ -1,0 +1,74 @@
+/**
+ * The bytes for a move of an S3 version, which stays in the history of its name:
+ *
+ *   choose nodes ──► holders copy their replicas, synced ──► one `edit`: delete marker at the old name, new version at the new one
+ *
+ * Until that command is decided the copies are orphaned blobs, so a move that fails has changed neither name.
+ */
+import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
+import { rulesOfClient } from "../../catalog/folders/lookup.ts";
+import { staysInHistory } from "../../catalog/history/write.ts";
+import { hasStoredModel } from "../../catalog/level.ts";
+import { storingMembers } from "../../catalog/members.ts";
+import { enoughCopies } from "../../catalog/replica-count.ts";
+import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
+import type { CatalogView, FileRecord, WallMs } from "../../catalog/types.ts";
+import { BodyReader } from "../body-reader.ts";
+import { chooseNodesFor, requireReserve, requireTakers } from "../choose-nodes.ts";
+import { type CopyPlan, copyReplicas, type DurableCopies } from "../copies.ts";
+import type { Grant } from "../grant.ts";
+import type { DepotOptions } from "../options.ts";
+import type { RetrieveOptions } from "../retrieve.ts";
+import { streamCopies } from "../stream-copies.ts";
+import type { Asked, EditRequest } from "../types.ts";
+import { bytesOf } from "./restore.ts";
+
+/** The file that an edit has to copy, by this node's catalog; undefined if it copies none. */
+export function fileToCopy(
+  catalog: CatalogView,
+  { clientId }: Grant,
+  { name, newName = name }: Pick<EditRequest, "name" | "newName">,
+  at: WallMs,
+): FileRecord | undefined {
+  if (newName === name || !hasStoredModel(readLevel(catalog))) return undefined;
+  const rules = rulesOfClient(catalog, readClient(catalog, clientId), name);
+  const file = rules.s3Versions === undefined ? undefined : readFile(catalog, clientId, name);
+  return file !== undefined && staysInHistory(file, rules, { at }) ? file : undefined;
+}
+
+/** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` */
+export function planCopy(
+  options: DepotOptions,
+  { grant, whenLeft }: Asked,
+  { blob: { sizeBytes } }: FileRecord,
+  replicas: ReplicaCount,
+): CopyPlan {
+  const members = options.replication.members();
+  const count = Math.min(replicas, storingMembers(members).length);
+  const enough = enoughCopies(count, members);
+  const blobId = newBlobId(options.chance);
+  const chosen = chooseNodesFor(options, grant, blobId, sizeBytes);
+  requireReserve(chosen, count);
+  requireTakers(chosen, enough, sizeBytes);
+  const { takers, ranking, lives } = chosen;
+  return { clientId: grant.clientId, whenLeft, blobId, takers, ranking, lives, count, enough };
+}
+
+/** @throws {DepositoError} `file-lost`, `not-enough-nodes`, `not-enough-space`, `upload-aborted`; nothing is kept then. */
+export async function makeCopy(
+  options: RetrieveOptions,
+  request: Asked,
+  source: FileRecord,
+  plan: CopyPlan,
+): Promise<DurableCopies> {
+  const made = await copyReplicas(options, plan, source);
+  if (made !== undefined) return made;
+  const { sizeBytes, sha256 } = source.blob;
+  const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, terms: { contentType: source.contentType } };
+  const body = new BodyReader({ ...declared, body: bytesOf(options, source, request) }, sizeBytes);
+  try {
+    return await streamCopies(options, plan, body, sizeBytes);
+  } finally {
+    body.close().catch((error: unknown) => options.logger.debug({ err: error }, "the source of a move was not closed"));
+  }
+}
