@@ -22,8 +22,8 @@ export interface BodyHash {
   drop(): void;
 }
 
-const slotBytes = 256 * 1024;
-const slots = 16;
+const slotBytes = 512 * 1024;
+const slots = 10;
 // TypeScript in the repository, JavaScript in the published package.
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
@@ -36,6 +36,7 @@ const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
  */
 class HashThread {
   readonly #memory = new SharedArrayBuffer(slots * slotBytes);
+  readonly #bytes = Buffer.from(this.#memory);
   readonly #worker = new Worker(workerFile, { workerData: this.#memory, execArgv: [] });
   readonly #bodies = new Set<number>();
   readonly #free = Array.from({ length: slots }, (_, at) => at * slotBytes);
@@ -93,7 +94,8 @@ class HashThread {
     if (!this.#bodies.has(body)) return this.#release(start); // it was given up while it waited
     let end = start;
     for (const part of parts) {
-      new Uint8Array(this.#memory, end, part.length).set(part);
+      // Into shared memory `set` copies byte by byte, unless both sides are aligned alike.
+      this.#bytes.fill(part, end, end + part.length);
       end += part.length;
     }
     this.#order({ type: "add", body, start, end });

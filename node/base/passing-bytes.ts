@@ -30,10 +30,14 @@ export function passed(chunks: readonly Uint8Array[]): void {
 /** Joins the chunks, and frees the memory of those that are whole buffers: nothing else may use them. */
 export function joined(chunks: readonly Uint8Array[], sizeBytes?: number): Buffer {
   const whole = Buffer.concat(chunks, sizeBytes);
-  for (const { buffer, byteLength } of chunks)
-    if (byteLength >= leastBytes && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength)
-      buffer.transfer(0);
+  for (const chunk of chunks) free(chunk);
   return whole;
+}
+
+/** Frees the memory of a chunk that is its buffer, or all of it but `headBytes` before it. Nothing else may use that buffer. */
+export function free({ buffer, byteOffset, byteLength }: Uint8Array, headBytes = 0): void {
+  const isAll = byteOffset === headBytes && buffer.byteLength === headBytes + byteLength;
+  if (isAll && byteLength >= leastBytes && buffer instanceof ArrayBuffer) buffer.transfer(0);
 }
 
 /** For smaller buffers the effort does not pay. */

@@ -4,12 +4,14 @@ import { type BodyHash, hashBeside, hashHere } from "../base/hash-thread.ts";
 import type { Sha256 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { TextCheck } from "../base/media-type.ts";
-import { passed } from "../base/passing-bytes.ts";
+import { passed, passing } from "../base/passing-bytes.ts";
 import type { DepositRequest } from "./types.ts";
 
-/** The fewest and the most bytes that are passed on at once, because each time costs every holder a message. */
-const leastBytes = 32 * 1024;
-const enoughBytes = 256 * 1024;
+/**
+ * The sizes of the pieces that are passed on, by how much memory a body may take. Each piece costs every holder a message and a
+ * write.
+ */
+export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 1024 } as const;
 /** A body that may have this size is hashed beside the event loop; for less, the way there costs more than it saves. */
 const largeBytes = 1024 * 1024;
 /** So many chunks are joined to one, since a slow client may send one byte in each. */
@@ -83,12 +85,12 @@ export class BodyReader {
   }
 
   /**
-   * The next chunks, of 32 KiB or more in all unless they are the last; more are gathered while the former ones are
-   * being sent. Undefined after the last, when `facts` is known.
+   * The next piece, of `wantedBytes` or more unless it is the last or the chunks are tiny. Undefined after the last, when `facts`
+   * is known.
    */
-  async next(areOnTheirWay: () => boolean): Promise<readonly Uint8Array[] | undefined> {
-    while (!this.#ended && this.#waitingBytes < (areOnTheirWay() ? enoughBytes : leastBytes)) await this.#take();
-    const chunks = this.#takeWaiting();
+  async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
+    while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#take();
+    const chunks = this.#takePiece();
     await this.#hashed.add(chunks);
     if (chunks.length > 0) return chunks;
     this.#finish(await this.#hashed.digest());
@@ -97,7 +99,7 @@ export class BodyReader {
 
   /** Reads what is left without keeping it. */
   async skip(): Promise<ReceivedFacts> {
-    while (this.#facts === undefined) passed((await this.next(() => false)) ?? []);
+    while (this.#facts === undefined) passed((await this.next(() => pieceBytes.small)) ?? []);
     return this.facts;
   }
 
@@ -140,6 +142,21 @@ export class BodyReader {
     this.#waiting.push(taken.value);
     if (this.#waiting.length === mostChunks) this.#waiting = [Buffer.concat(this.#waiting)];
     this.#waitingBytes += taken.value.length;
+  }
+
+  /** A piece of many chunks ends before they are joined, which would copy all of it again and again. */
+  #hasPiece(wantedBytes: number): boolean {
+    return this.#waitingBytes >= (this.#waiting.length < mostChunks - 1 ? wantedBytes : pieceBytes.small);
+  }
+
+  /** A large piece is one buffer, which the own disk takes without another copy. */
+  #takePiece(): readonly Uint8Array[] {
+    const isLarge = this.#waitingBytes >= pieceBytes.medium;
+    const chunks = this.#takeWaiting();
+    if (!isLarge || chunks.length === 1) return chunks;
+    const piece = passing(Buffer.concat(chunks));
+    passed(chunks);
+    return [piece];
   }
 
   #takeWaiting(): readonly Uint8Array[] {

@@ -1,3 +1,4 @@
+import { sizeOfAll } from "../base/chunks.ts";
 import type { NodeId } from "../base/ids.ts";
 import { passed } from "../base/passing-bytes.ts";
 import { rankBeside } from "../catalog/placement.ts";
@@ -5,7 +6,7 @@ import type { BlobFacts } from "../catalog/types.ts";
 import { BlockTable } from "../storage/blobs/format.ts";
 import type { BlobSink } from "../storage/holder.ts";
 import { BodyPlace } from "./body-place.ts";
-import type { BodyReader } from "./body-reader.ts";
+import { type BodyReader, pieceBytes } from "./body-reader.ts";
 import {
   attemptEach,
   type CopyPlan,
@@ -36,6 +37,14 @@ export async function streamCopies(
   const checksums = new BlockTable(blobId);
   const { clock, clients } = options;
   const place = new BodyPlace({ ...plan, places: clients.travelling, clock, owner: plan.clientId });
+  const hasLargePieces = clients.largePieces.take(plan.clientId);
+  let sentBytes = 0;
+  const wantedBytes = () => {
+    if (place.isWanted) return pieceBytes.small;
+    const usualBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
+    // Pieces double up to their full size, so that holders start, or refuse, early.
+    return hasLargePieces ? Math.max(usualBytes, Math.min(sentBytes, pieceBytes.large)) : usualBytes;
+  };
   try {
     await place.enter();
     const openSink = (node: NodeId) =>
@@ -51,10 +60,11 @@ export async function streamCopies(
     };
     refuseDry();
     place.pause();
-    const read = () => body.next(() => fanOut.isWriting && !place.isWanted);
+    const read = () => body.next(wantedBytes);
     for (let chunks = await read(); chunks !== undefined; ) {
       await place.enter();
       for (const chunk of chunks) checksums.add(chunk);
+      sentBytes += sizeOfAll(chunks);
       const written = fanOut.write(chunks).then(() => {
         place.pause();
         refuseDry();
@@ -76,6 +86,7 @@ export async function streamCopies(
     throw error;
   } finally {
     place.leave();
+    if (hasLargePieces) clients.largePieces.leave(plan.clientId);
     noteFailures(options, fanOut.failed);
   }
 }

@@ -40,6 +40,8 @@ export type EncodedFrame = readonly Uint8Array[];
 export const maxFrameBytes = 16 * 1024 * 1024;
 const lengthBytes = 4;
 const headBytes = 5;
+/** What stands before a payload. */
+export const frameHeadBytes = lengthBytes + headBytes;
 
 export function encodeFrame(type: keyof typeof frameTypes, number: number, ...payload: EncodedFrame): EncodedFrame {
   const sizeBytes = headBytes + sizeOfAll(payload);

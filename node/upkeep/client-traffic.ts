@@ -14,6 +14,7 @@ const startingMs = 20_000;
 const travellingBytes = 32 << 20;
 /** Of what clients can hold up for as long as they are patient. */
 export const heldBytes = 64 << 20;
+const largePieceBodies = 12;
 
 /** Whether this node does anything for clients now, as their door or as a holder of what they deposit. */
 export class ClientTraffic {
@@ -36,6 +37,8 @@ export class ClientTraffic {
    * and never the other way round.
    */
   readonly held = new SharedPlaces(heldBytes);
+  /** Slots for bodies that are passed on in pieces of 1 MiB. Each holds two pieces, and one while its client pauses. */
+  readonly largePieces = new SharedPlaces(largePieceBodies);
   /** What clients read is read into. */
   readonly buffers = new ChunkBuffers(this.held);
   #underWay = 0;

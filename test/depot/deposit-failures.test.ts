@@ -28,9 +28,9 @@ function dieAt(first: (call: HolderCall) => boolean): () => NodeId | undefined {
 
 for (let tenth = 0; tenth < 10; tenth++) {
   test(`Deposit: a holder that dies at ${tenth} tenths of the body costs one replica, not the deposit`, async () => {
-    const bytes = someBytes(4 * megabyte);
+    const bytes = someBytes(5 * megabyte);
     const name = `tenths/${tenth}`;
-    const dead = dieAt(({ type, bytes: sent }) => type === "write" && sent >= (tenth * bytes.length) / 10);
+    const dead = dieAt(({ type, bytes: sent }) => type === "write" && sent >= (tenth * (bytes.length - megabyte)) / 10);
     const { record } = await cluster.deposit(0, name, bytes, { replicas: 3 });
     const died = dead();
     assert.ok(died);
@@ -131,14 +131,14 @@ test("Deposit: with every copy dead in the middle the body is read no further", 
   };
   let sent = 0;
   async function* counted() {
-    for await (const chunk of chunksOf(someBytes(4 * megabyte))) {
+    for await (const chunk of chunksOf(someBytes(8 * megabyte))) {
       sent += chunk.length;
       yield chunk;
     }
   }
-  const deposit = cluster.deposit(0, "all-dead", someBytes(0), { body: counted(), declaredBytes: 4 * megabyte });
+  const deposit = cluster.deposit(0, "all-dead", someBytes(0), { body: counted(), declaredBytes: 8 * megabyte });
   await assert.rejects(deposit, { code: "not-enough-nodes" });
-  assert.ok(sent <= 2 * megabyte, `${sent} bytes were read`);
+  assert.ok(sent <= 4 * megabyte, `${sent} bytes were read`);
 });
 
 test("Deposit: a failed deposit is answered while its body is silent", async () => {
@@ -181,7 +181,7 @@ test("Deposit: the slowest holder governs how far the body is read", async () =>
   });
   await stalled.promise;
   for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
-  assert.ok(sent <= 2 * megabyte, `${sent} bytes were read`);
+  assert.ok(sent <= 4 * megabyte, `${sent} bytes were read`);
   cluster.onCall = () => undefined;
   stall.resolve();
   const { record } = await deposit;

@@ -1,10 +1,12 @@
 import type { Clock } from "../../base/clock.ts";
 import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { free } from "../../base/passing-bytes.ts";
 import type { BlobFacts } from "../../catalog/types.ts";
 import type { BlobSink } from "../../storage/holder.ts";
 import type { PeerDeadlines, PeerLines } from "../call-lines.ts";
 import type { Exchange } from "../exchange.ts";
+import { frameHeadBytes } from "../frames.ts";
 import { unreachable } from "../handshake.ts";
 import { malformed, type Serve } from "../serving.ts";
 import { blobIdOf, factsOf, isWhole, refusedAnswer, rowOf, stagedBy } from "./values.ts";
@@ -115,7 +117,10 @@ export const serveSink: Serve = async ({ args, bytes, exchange, services }) => {
   const sink = await services.holder.openSink(blobId, expectedBytes, hasChecksum);
   try {
     await exchange.send();
-    for await (const piece of exchange.pieces()) await sink.write([piece]);
+    for await (const piece of exchange.pieces()) {
+      await sink.write([piece]);
+      free(piece, frameHeadBytes);
+    }
     const last = await exchange.last;
     const facts = factsOf(last.args);
     if (facts.blobId !== blobId) throw malformed("the blob that was begun");

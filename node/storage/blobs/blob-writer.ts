@@ -1,4 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
+import { sizeOfAll } from "../../base/chunks.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Sha256, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -39,7 +40,7 @@ const syncEveryBytes = 16 * 1024 * 1024;
  *      └─────cancel(), or a failure──► removed
  *
  * Chunks are gathered into batches, since each write wakes a thread. It holds two at most: one is gathered while another is written. Where
- * others have taken them all, each chunk is written by itself.
+ * others have taken them all, each chunk is written by itself. So is one as large as a batch, without a copy.
  */
 export class FileBlobWriter implements BlobWriter {
   readonly blobId: BlobId;
@@ -82,6 +83,7 @@ export class FileBlobWriter implements BlobWriter {
     this.#checkWriting();
     await this.#exclusively(async () => {
       this.#add(chunk);
+      if (chunk.length >= lotBytes) return await this.#writeAlone(chunk);
       for (let at = 0; at < chunk.length; ) {
         this.#lot ??= this.#options.heldBack.takeLot();
         if (this.#lot === undefined) return await this.#writeAlone(chunk.subarray(at));
@@ -104,7 +106,7 @@ export class FileBlobWriter implements BlobWriter {
       const checksums = this.#table.finish();
       const blob = this.#verified(expected, checksums.tableCrc === checksum);
       await this.#writing;
-      await this.#writeAround(blob, checksums, this.#lot === undefined ? [] : [this.#lot.subarray(0, this.#lotBytes)]);
+      await this.#writeAround(blob, checksums, this.#gathered);
       this.#giveBackLot();
       await this.#sync();
       await this.#publish(blob);
@@ -188,20 +190,26 @@ export class FileBlobWriter implements BlobWriter {
     await this.#writing;
     this.#lot = undefined;
     this.#lotBytes = 0;
-    this.#writing = this.#append(lot).finally(() => this.#options.heldBack.giveBackLot(lot));
+    this.#writing = this.#append([lot]).finally(() => this.#options.heldBack.giveBackLot(lot));
     this.#writing.catch(() => undefined);
   }
 
+  /** Writes the chunk from where it lies, behind what was gathered. */
   async #writeAlone(chunk: Uint8Array): Promise<void> {
     await this.#writing;
-    await this.#append(chunk);
+    await this.#append([...this.#gathered, chunk]);
+    this.#giveBackLot();
   }
 
-  async #append(bytes: Uint8Array): Promise<void> {
+  get #gathered(): readonly Uint8Array[] {
+    return this.#lot === undefined ? [] : [this.#lot.subarray(0, this.#lotBytes)];
+  }
+
+  async #append(parts: readonly Uint8Array[]): Promise<void> {
     const { failStop, disk } = this.#options;
     const at = this.#position;
-    this.#position += bytes.length;
-    await guardStage(failStop, "writing a stage", () => disk.write(this.#fd, [bytes], at));
+    this.#position += sizeOfAll(parts);
+    await guardStage(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
     if (this.#position - this.#syncBegunAt < syncEveryBytes) return;
     await this.#syncUnderWay; // bounds what is not yet on disk to twice that
     this.#syncBegunAt = this.#position;
@@ -265,6 +273,7 @@ export class FileBlobWriter implements BlobWriter {
   #giveBackLot(): void {
     if (this.#lot !== undefined) this.#options.heldBack.giveBackLot(this.#lot);
     this.#lot = undefined;
+    this.#lotBytes = 0;
   }
 
   #close(): void {

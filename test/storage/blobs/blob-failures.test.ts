@@ -219,7 +219,8 @@ onEachDisk((newPlace) => {
     disk.before = ({ operation }) => {
       if (operation === "write") throw systemError("ENOSPC");
     };
-    await writer.write(blob.bytes); // on its way to the disk
+    await writer.write(blob.bytes.subarray(0, 150_000));
+    await writer.write(blob.bytes.subarray(150_000)); // on its way to the disk
     await rejectsWith("not-enough-space", writer.write(blob.bytes));
     disk.before = () => undefined;
     await rejectsWith("not-enough-space", writer.write(blob.bytes));

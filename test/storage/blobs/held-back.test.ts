@@ -60,6 +60,21 @@ describe("Blob store: many clients that stop in the middle", () => {
     });
   }
 
+  test("large chunks between small ones are written in their order, and are not needed afterwards", async () => {
+    const sizes = [200_000, 300_000, 10, 1 << 20, 256 << 10, 100_000, 200_000, 400_000, 7];
+    const blob = blobOf(sizes.reduce((sum, size) => sum + size));
+    const writer = await store.stage(blob.facts.blobId, undefined);
+    let at = 0;
+    for (const size of sizes) {
+      const chunk = Buffer.from(blob.bytes.subarray(at, at + size));
+      await writer.write(chunk);
+      chunk.fill(0);
+      at += size;
+    }
+    await writer.commit(blob.facts);
+    assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+  });
+
   test("what was held back for blobs that have ended is free again", async () => {
     disk.done.length = 0;
     const blob = blobOf(2 * chunkBytes);
