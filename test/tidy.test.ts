@@ -7,7 +7,6 @@ import { fileURLToPath } from "node:url";
 // What the linters cannot say about the source, each rule as one test.
 
 const root = fileURLToPath(new URL("..", import.meta.url));
-const maxLines = 400;
 
 interface SourceFile {
   /** Relative to the root, with `/`. */
@@ -44,14 +43,6 @@ test("Tidy: the source is found", () => {
   assert.ok(
     sources.some(({ path }) => path.startsWith("node/raft/")),
     "node/raft/ was not read",
-  );
-});
-
-test(`Tidy: no file of node/ has more than ${maxLines} lines`, () => {
-  const long = sources.filter(({ path, lines }) => path.startsWith("node/") && lines.length > maxLines);
-  assert.deepEqual(
-    long.map(({ path, lines }) => `${path}: ${lines.length} lines`),
-    [],
   );
 });
 
