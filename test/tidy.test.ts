@@ -163,7 +163,7 @@ test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, 
   const others =
     /^node\/depot\/(propose|many\/batch-orders|order-once|clients|client-terms|members|key-uses|seal-anew|signers)\.ts$/;
   assert.deepEqual(
-    findings(/\.propose\(/, (path) => path.startsWith("node/depot/") && !others.test(path)),
+    findings(/\.propose(?:All)?\(/, (path) => path.startsWith("node/depot/") && !others.test(path)),
     [],
   );
 });

@@ -5,7 +5,7 @@ import { type CommandId, type LogIndex, newCommandId } from "../base/ids.ts";
 import { encodeProposal, reencodeProposal } from "../catalog/codec.ts";
 import type { Command, Outcome } from "../catalog/types.ts";
 import type { QueueDepth } from "./queue-depth.ts";
-import type { Order } from "./types.ts";
+import type { Order, Settled } from "./types.ts";
 
 export interface ProposerOptions {
   readonly clock: Clock;
@@ -20,15 +20,18 @@ export interface ProposerOptions {
   readonly queuedBytes: () => number;
 }
 
+/** A request that waits for an outcome. */
+interface Waiter {
+  readonly hasLeft: (() => boolean) | undefined;
+  readonly settle: (result: Settled) => void;
+}
+
 interface Pending {
   readonly command: Command;
-  readonly outcome: Promise<Outcome>;
   /** The command is repeated under the same id. */
   readonly hasGivenId: boolean;
-  /** For each request that wants the outcome, whether its client has left. */
-  readonly haveLeft: (() => boolean)[];
-  readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (error: Error) => void;
+  /** More than one where a client retries at this node. */
+  readonly waiters: Waiter[];
   readonly deadlineMs: number;
   id: CommandId;
   bytes: Uint8Array;
@@ -75,41 +78,35 @@ export class Proposer {
   }
 
   /**
-   * @throws {DepositoError} `no-quorum` after the timeout: the command may still happen, or never; `too-many-requests`
-   *   when too much waits already: it never happens; `upload-aborted` when the request was given up before it was sent: likewise;
-   *   `invalid-request` when the command is beyond the limits of the codec.
+   * Calls `settle` once, with the outcome or the error: `no-quorum` after the timeout: the command may still happen, or never;
+   * `upload-aborted` when the request was given up before it was sent: it never happens.
+   * @throws {DepositoError} `no-quorum` when this node is stopping; `too-many-requests` when too much waits already;
+   *   `invalid-request` when the command is beyond the limits of the codec. It never happens then.
    */
-  async propose({ asker = {}, ...command }: Order): Promise<Outcome> {
-    const { id: given, hasLeft = () => false } = asker;
+  propose(order: Order, settle: Waiter["settle"]): void {
     const { clock, timeoutMs, applied, maxPendingBytes } = this.#options;
     if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; ask another node");
     if (this.#pendingBytes >= maxPendingBytes)
       throw new DepositoError("too-many-requests", `${this.#pending.size} changes wait for a majority already`);
+    const given = order.asker?.id;
     const id = given ?? newCommandId(this.#options.chance);
+    const waiter = { hasLeft: order.asker?.hasLeft, settle };
     const same = this.#pending.get(id);
-    if (same !== undefined) {
-      same.haveLeft.push(hasLeft);
-      return same.outcome;
-    }
-    const { promise: outcome, resolve, reject } = Promise.withResolvers<Outcome>();
+    if (same !== undefined) return void same.waiters.push(waiter);
     const nowMs = clock.monotonicMs();
     const pending: Pending = {
-      command,
+      command: order,
       id,
-      bytes: encodeProposal({ id, basis: applied(), command }),
-      outcome,
+      bytes: encodeProposal({ id, basis: applied(), command: order }),
       hasGivenId: given !== undefined,
-      haveLeft: [hasLeft],
-      resolve,
-      reject,
+      waiters: [waiter],
       deadlineMs: nowMs + timeoutMs,
       dueMs: nowMs + resubmitMs,
       waitMs: resubmitMs,
       throughBytes: 0,
     };
     this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#giveUpDue());
-    this.#add(pending);
-    return outcome;
+    this.#track(pending);
   }
 
   /** This node has applied the command. */
@@ -121,9 +118,9 @@ export class Proposer {
       // This node applies every entry in order and would have seen an earlier copy, so the command never happened.
       if (!pending.hasGivenId) pending.id = newCommandId(this.#options.chance);
       pending.bytes = reencodeProposal({ id: pending.id, basis: this.#options.applied(), command: pending.command });
-      this.#add(pending);
+      this.#track(pending);
     } else {
-      pending.resolve(outcome);
+      settle(pending, outcome);
     }
   }
 
@@ -131,7 +128,7 @@ export class Proposer {
   resubmit(): void {
     const all = this.#wanted([...this.#pending.values()]);
     for (const pending of all) this.#wait(pending, resubmitMs);
-    this.#submit(all);
+    this.#send(all);
   }
 
   /** Gives up all that waits, and refuses whatever comes. */
@@ -142,7 +139,7 @@ export class Proposer {
     for (const pending of this.#pending.values()) this.#giveUp(pending, "this node is stopping");
   }
 
-  #add(pending: Pending): void {
+  #track(pending: Pending): void {
     const { bytes } = pending;
     this.#pending.set(pending.id, pending);
     this.#pendingBytes += bytes.length + overheadBytes;
@@ -162,18 +159,17 @@ export class Proposer {
       // After a pause, the process learns only in this turn of the event loop that clients have left.
       const proposals = this.#wanted(this.#gathered);
       this.#gathered = [];
-      if (!this.#stopped) this.#submit(proposals);
+      if (!this.#stopped) this.#send(proposals);
     });
   }
 
   /** Gives up the proposals that no request waits for any more, and returns the others. */
   #wanted(proposals: readonly Pending[]): readonly Pending[] {
     return proposals.filter((pending) => {
-      if (!pending.haveLeft.every((hasLeft) => hasLeft())) return true;
-      const { outcome } = pending;
-      outcome.catch(() => undefined); // it is awaited nowhere
+      if (this.#pending.get(pending.id) !== pending) return false; // settled since it was gathered
+      if (pending.waiters.some(({ hasLeft }) => hasLeft?.() !== true)) return true;
       this.#remove(pending);
-      pending.reject(new DepositoError("upload-aborted", "the client went away"));
+      settle(pending, new DepositoError("upload-aborted", "the client went away"));
       return false;
     });
   }
@@ -190,7 +186,7 @@ export class Proposer {
       if (pending.throughBytes > leftBytes) pending.dueMs = nowMs + resubmitMs + pending.waitMs;
     const due = this.#wanted(all.filter(({ dueMs }) => dueMs <= nowMs));
     for (const pending of due) this.#wait(pending, 2 * pending.waitMs);
-    this.#submit(due);
+    this.#send(due);
     this.#cancelResubmit = clock.after(resubmitMs, () => this.#resubmitDue());
   }
 
@@ -200,7 +196,7 @@ export class Proposer {
   }
 
   /** Sends many at a time, but not more bytes than fit into one frame. */
-  #submit(proposals: readonly Pending[]): void {
+  #send(proposals: readonly Pending[]): void {
     let part: Uint8Array[] = [];
     let partBytes = 0;
     for (const pending of proposals) {
@@ -233,8 +229,12 @@ export class Proposer {
 
   #giveUp(pending: Pending, why = `no majority of voters answered within ${this.#options.timeoutMs} ms`): void {
     this.#remove(pending);
-    pending.reject(unanswered(why));
+    settle(pending, unanswered(why));
   }
+}
+
+function settle({ waiters }: Pending, result: Settled): void {
+  for (const waiter of waiters.splice(0)) waiter.settle(result);
 }
 
 function unanswered(why: string): DepositoError {

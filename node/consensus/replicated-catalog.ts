@@ -14,7 +14,7 @@ import { problemOfProposals } from "../catalog/codec.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
 import { holdsAt } from "../catalog/level.ts";
 import { readLevel, readMembers } from "../catalog/tables.ts";
-import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
+import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
 import type { Roster } from "../peers/calls/hello.ts";
 import type { ConsensusReport } from "../peers/status.ts";
 import type { PeerFrame } from "../peers/types.ts";
@@ -47,7 +47,7 @@ import { Readiness } from "./readiness.ts";
 import { Requests } from "./requests.ts";
 import { SnapshotServer } from "./snapshot-source.ts";
 import { snapshotSources } from "./snapshot-sources.ts";
-import type { Replication } from "./types.ts";
+import type { Order, Replication, Settled } from "./types.ts";
 import { watchCatalog } from "./watched-catalog.ts";
 
 /** Made by `openReplicatedCatalog`; nothing moves before `start`. */
@@ -198,13 +198,39 @@ export class ReplicatedCatalog implements Replication {
     return this.#readiness.caughtUp;
   }
 
-  async propose(command: Command): Promise<Outcome> {
+  propose(order: Order): Promise<Outcome> {
+    return new Promise((resolve, reject) =>
+      this.#propose(order, (result) => (result instanceof DepositoError ? reject(result) : resolve(result))),
+    );
+  }
+
+  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]> {
+    return new Promise((resolve) => {
+      const results: Settled[] = [];
+      let open = orders.length;
+      if (open === 0) resolve(results);
+      orders.forEach((order, at) => {
+        const settle = (result: Settled): void => {
+          results[at] = result;
+          if (--open === 0) resolve(results);
+        };
+        try {
+          this.#propose(order, settle);
+        } catch (error) {
+          if (!(error instanceof DepositoError)) throw error;
+          settle(error);
+        }
+      });
+    });
+  }
+
+  #propose(order: Order, settle: (result: Settled) => void): void {
     const level = readLevel(this.catalog);
     // A node that does not know the command could never apply it.
-    if (levelOfCommand(command) > level)
+    if (levelOfCommand(order) > level)
       throw new DepositoError("no-quorum", `the group is being upgraded, and does not take this yet: ask again`);
     const hasTwoTimes = holdsAt(level, "commands have an expiry time");
-    return await this.#requests.propose(hasTwoTimes ? withLaterStamps(command, this.#laterClock.wallMs()) : command);
+    this.#requests.propose(hasTwoTimes ? withLaterStamps(order, this.#laterClock.wallMs()) : order, settle);
   }
 
   barrier(): Promise<void> {

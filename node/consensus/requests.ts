@@ -1,13 +1,12 @@
 import type { Chance } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import type { LogIndex } from "../base/ids.ts";
-import type { Outcome } from "../catalog/types.ts";
 import type { AppliedBatch } from "./applier.ts";
 import type { DriverEvents } from "./driver.ts";
 import { Proposer } from "./proposer.ts";
 import type { QueueDepth } from "./queue-depth.ts";
 import { ReadBarrier } from "./read-barrier.ts";
-import type { Order } from "./types.ts";
+import type { Order, Settled } from "./types.ts";
 
 export interface RequestsOptions {
   readonly clock: Clock;
@@ -51,8 +50,9 @@ export class Requests implements Pick<DriverEvents, "readsConfirmed" | "readsRef
     return this.#reads.waiting;
   }
 
-  propose(order: Order): Promise<Outcome> {
-    return this.#proposer.propose(order);
+  /** As `Proposer.propose`. */
+  propose(order: Order, settle: (result: Settled) => void): void {
+    this.#proposer.propose(order, settle);
   }
 
   barrier(): Promise<void> {

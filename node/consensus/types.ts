@@ -1,3 +1,4 @@
+import type { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
 import type { NodeStatus } from "../peers/status.ts";
@@ -19,6 +20,9 @@ export interface Asker {
 /** A command with its request, which is not written into the log. */
 export type Order = Command & { readonly asker?: Asker | undefined };
 
+/** The outcome of a command, or the error that `propose` would throw. */
+export type Settled = Outcome | DepositoError;
+
 /** The replicated catalog, as the depot uses it. */
 export interface Replication {
   /**
@@ -28,6 +32,8 @@ export interface Replication {
    *   `invalid-request` when the command is beyond the limits of the codec.
    */
   propose(order: Order): Promise<Outcome>;
+  /** The same for independent commands, each an entry of its own, with one promise for all. The results are in their order. */
+  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]>;
   /**
    * After it resolves, `catalog` shows every write acknowledged before it was called (ReadIndex, Raft §6.4).
    * @throws {DepositoError} `no-quorum`, `too-many-requests`

@@ -7,6 +7,8 @@ import { TextCheck } from "../base/media-type.ts";
 import { passed, passing } from "../base/passing-bytes.ts";
 import type { DepositRequest } from "./types.ts";
 
+/** A body up to this size is held in memory and sent to each node in one piece. */
+export const smallBytes = 64 * 1024;
 /**
  * The sizes of the pieces that are passed on, by how much memory a body may take. Each piece costs every holder a message and a
  * write.
@@ -67,6 +69,22 @@ export class BodyReader {
     if (this.#facts !== undefined) refuse(this.#facts);
   }
 
+  /** Whether its declared size is at most `smallBytes`. */
+  get isSmall(): boolean {
+    const { declaredBytes } = this.#announced;
+    return declaredBytes !== undefined && declaredBytes <= smallBytes;
+  }
+
+  /** As `whole`, for a small body that needs no waiting; else undefined. */
+  arrived(): Uint8Array | undefined {
+    if (this.#whole !== undefined || this.#sizeBytes > 0 || !this.isSmall) return this.#whole;
+    const bytes = this.#announced.body.takeArrived?.();
+    if (bytes === undefined) return undefined;
+    this.#add(bytes);
+    this.#end();
+    return this.#joined();
+  }
+
   /**
    * The whole body if it ends within `maxBytes`, each time it is asked for; else undefined, and `next` begins at its start all
    * the same.
@@ -74,7 +92,10 @@ export class BodyReader {
   async whole(maxBytes: number): Promise<Uint8Array | undefined> {
     if (this.#whole !== undefined) return this.#whole;
     while (!this.#ended && this.#sizeBytes <= maxBytes) await this.#take();
-    if (!this.#ended || this.#sizeBytes > maxBytes) return undefined;
+    return this.#ended && this.#sizeBytes <= maxBytes ? this.#joined() : undefined;
+  }
+
+  #joined(): Uint8Array {
     const chunks = this.#takeWaiting();
     const [only] = chunks;
     const bytes = chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks);
@@ -126,22 +147,28 @@ export class BodyReader {
   }
 
   async #take(): Promise<void> {
-    const { declaredBytes } = this.#announced;
     const taken = await this.#chunks.next();
-    if (taken.done === true) {
-      this.#ended = true;
-      if (declaredBytes !== undefined && this.#sizeBytes < declaredBytes) throw this.#sizeMismatch(declaredBytes);
-      return;
-    }
-    if (taken.value.length === 0) return;
-    this.#sizeBytes += taken.value.length;
+    if (taken.done === true) this.#end();
+    else this.#add(taken.value);
+  }
+
+  #end(): void {
+    const { declaredBytes } = this.#announced;
+    this.#ended = true;
+    if (declaredBytes !== undefined && this.#sizeBytes < declaredBytes) throw this.#sizeMismatch(declaredBytes);
+  }
+
+  #add(chunk: Uint8Array): void {
+    const { declaredBytes } = this.#announced;
+    if (chunk.length === 0) return;
+    this.#sizeBytes += chunk.length;
     if (this.#sizeBytes > this.#maxFileBytes) throw tooLarge(this.#maxFileBytes);
     if (this.#limit !== undefined && this.#sizeBytes > this.#limit.bytes) throw this.#limit.error();
     if (declaredBytes !== undefined && this.#sizeBytes > declaredBytes) throw this.#sizeMismatch(declaredBytes);
-    this.#text?.update(taken.value);
-    this.#waiting.push(taken.value);
+    this.#text?.update(chunk);
+    this.#waiting.push(chunk);
     if (this.#waiting.length === mostChunks) this.#waiting = [Buffer.concat(this.#waiting)];
-    this.#waitingBytes += taken.value.length;
+    this.#waitingBytes += chunk.length;
   }
 
   /** A piece of many chunks ends before they are joined, which would copy all of it again and again. */

@@ -1,9 +1,9 @@
 /**
- * The one way of every change. Only the log decides:
+ * The path of every change of one file. The coordinator works from its own catalog, which may be stale, and only the log decides:
  *
- *   look at this node's catalog ──► do what is needed (store bytes) ──► order, with all conditions ──► the log's answer
- *        ▲     └─ refused here, or answered before: that may be out of date
- *        └────────── read barrier ◄──────────┘
+ *   read the local catalog ──► prepare (store bytes) ──► propose, with all conditions ──► outcome
+ *        ▲     └─ a refusal or a stored response found here may be stale
+ *        └────────── read barrier, and once more ◄──┘
  */
 import { DepositoError, type ErrorCode, hasCode } from "../base/errors.ts";
 import { withoutNeedless } from "../catalog/attributes.ts";
@@ -12,14 +12,15 @@ import { holdsAt } from "../catalog/level.ts";
 import { indexOfCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
-import type { CommandOf, Outcome, Preconditions } from "../catalog/types.ts";
-import type { Replication } from "../consensus/types.ts";
-import { proposeAs } from "./propose.ts";
+import type { CatalogView, CommandOf, Outcome, Preconditions } from "../catalog/types.ts";
+import type { Order, Replication, Settled } from "../consensus/types.ts";
+import { proposeReported } from "./propose.ts";
 import type { FormerAnswer } from "./request-commands.ts";
 import type { Asked } from "./types.ts";
 
 /** A change of one file, as it is written into the log. */
 type Change = CommandOf<"deposit" | "edit" | "remove" | "restore">;
+export type ChangeOrder = Change & Pick<Order, "asker">;
 type AskedChange = Asked & { readonly preconditions: Preconditions };
 /** The answer to a request that was carried out. */
 export type Done = Exclude<FormerAnswer, { readonly type: "refused" }>;
@@ -49,10 +50,12 @@ export class Sight {
 }
 
 export interface Steps<T> {
-  /** The result of a request that was carried out before; undefined if it has to be carried out again. */
-  readonly repeat: (former: Done) => T | undefined | Promise<T | undefined>;
-  /** `former`: set if it was carried out before. */
-  readonly act: (sight: Sight, former: Done | undefined) => Promise<T>;
+  /** Whether to pass the read barrier before the first attempt. */
+  readonly needsBarrier?: boolean;
+  /** The response to a retry of a request that was done; undefined if it has to be done again. */
+  readonly repeat: (stored: Done) => T | undefined | Promise<T | undefined>;
+  /** `stored`: set if it was done before. */
+  readonly act: (sight: Sight, stored: Done | undefined) => Promise<T>;
 }
 
 /** The log has decided another command of the request, so nothing was ordered here. */
@@ -72,64 +75,53 @@ const refusals: readonly ErrorCode[] = [
   "not-enough-space",
 ];
 
-/** Carries out a request, or answers it as the first time. @throws {DepositoError} what the steps throw, and a former refusal */
+/** Does a request, or answers a retry like the first attempt. @throws {DepositoError} what the steps throw, and a stored refusal */
 export async function change<T>(
-  replication: Pick<Replication, "catalog">,
-  asked: AskedChange,
-  steps: Steps<T>,
-): Promise<T> {
-  const sight = new Sight(asked);
-  // Older releases would repeat the refusal of a wrong look, and the ids of a request depend on the group's level.
-  if (asked.commands !== undefined && !holdsAt(readLevel(replication.catalog), "wrong looks are no answers"))
-    await sight.confirm();
-  const beganCertain = sight.isCertain;
-  try {
-    return await attempt(replication, asked, steps, sight);
-  } catch (error) {
-    const isOutOfDate = error instanceof DecidedElsewhere || refusals.some((code) => hasCode(error, code));
-    // A barrier on the way may have brought a former answer that the first look did not see.
-    const isFinal = asked.commands === undefined ? sight.isCertain : beganCertain;
-    if (isFinal || !isOutOfDate) throw error;
-  }
-  await sight.confirm();
-  return await attempt(replication, asked, steps, sight);
-}
-
-async function attempt<T>(
-  replication: Pick<Replication, "catalog">,
-  asked: AskedChange,
-  { repeat, act }: Steps<T>,
-  sight: Sight,
-): Promise<T> {
-  const former = await formerAnswer(replication, asked, sight);
-  const known = former && (await repeat(former));
-  if (known !== undefined) return known;
-  try {
-    return await act(sight, former);
-  } catch (error) {
-    // It may have been carried out all the same, here or through another node.
-    const mayBeDone = hasCode(error, "no-quorum") || hasCode(error, "precondition-failed");
-    const now = mayBeDone ? await formerAnswer(replication, asked, sight) : undefined;
-    const answer = now && (await repeat(now));
-    if (answer === undefined) throw error;
-    return answer;
-  }
-}
-
-/** @throws {DepositoError} the former refusal */
-async function formerAnswer(
   { catalog }: Pick<Replication, "catalog">,
+  asked: AskedChange,
+  { needsBarrier = false, repeat, act }: Steps<T>,
+): Promise<T> {
+  const { commands } = asked;
+  const sight = new Sight(asked);
+  // Older releases would store a refusal that came of a stale read, and the ids of a request depend on the cluster's level.
+  if (needsBarrier || (commands !== undefined && !holdsAt(readLevel(catalog), "wrong looks are no answers")))
+    await sight.confirm();
+  for (;;) {
+    const beganCertain = sight.isCertain;
+    try {
+      const stored = commands?.former(catalog) && (await storedResponse(catalog, asked, sight));
+      const known = stored && (await repeat(stored));
+      if (known !== undefined) return known;
+      try {
+        return await act(sight, stored);
+      } catch (error) {
+        // It may have been done all the same, here or through another node.
+        const mayBeDone = hasCode(error, "no-quorum") || hasCode(error, "precondition-failed");
+        const since = mayBeDone && commands?.former(catalog) && (await storedResponse(catalog, asked, sight));
+        const answer = since ? await repeat(since) : undefined;
+        if (answer === undefined) throw error;
+        return answer;
+      }
+    } catch (error) {
+      const mayBeStale = error instanceof DecidedElsewhere || refusals.some((code) => hasCode(error, code));
+      // A barrier on the way may have brought a stored response that the first read did not see.
+      const isFinal = commands === undefined ? sight.isCertain : beganCertain;
+      if (isFinal || !mayBeStale) throw error;
+    }
+    await sight.confirm();
+  }
+}
+
+/** Reads it behind the read barrier. @throws {DepositoError} the stored refusal */
+async function storedResponse(
+  catalog: CatalogView,
   { commands, preconditions }: AskedChange,
   sight: Sight,
 ): Promise<Done | undefined> {
-  let answer = commands?.former(catalog);
-  if (answer === undefined) return undefined;
-  if (!sight.isCertain) {
-    await sight.confirm();
-    answer = commands?.former(catalog);
-  }
+  await sight.confirm();
+  const answer = commands?.former(catalog);
   if (answer?.type !== "refused") return answer;
-  // Then a node's look was out of date, and it did not come to order the request again.
+  // Only a condition that a coordinator added can have failed, and it did not get to its second attempt.
   if (answer.code === "precondition-failed" && isUnconditional(preconditions)) return undefined;
   throw refusalError(answer);
 }
@@ -138,30 +130,40 @@ export function isUnconditional({ ifMatch, ifNoneMatch }: Preconditions): boolea
   return ifMatch === undefined && ifNoneMatch === undefined;
 }
 
-/**
- * Orders the next command of a request.
- * @throws {DepositoError} as `Replication.propose`; `no-quorum` if the request was decided meanwhile, since the outcome of this
- *   command would never be seen.
- */
+/** Proposes the next command of a request. @throws {DepositoError} as `orderOf` and `outcomeOf` */
 export async function order(
   replication: Pick<Replication, "catalog" | "propose">,
   command: Change,
-  { hasLeft, commands, grant, preconditions, batch }: AskedChange,
+  asked: AskedChange,
   sight: Sight,
 ): Promise<Outcome> {
+  const proposed = orderOf(replication.catalog, command, asked);
+  const outcome = await proposeReported(asked.grant.onChange, asked.batch ?? replication, proposed);
+  return outcomeOf(proposed, outcome, asked, sight);
+}
+
+/**
+ * The next command of a request, with its id and credentials.
+ * @throws {DepositoError} `no-quorum` if the request was decided meanwhile, since the outcome of this command would never be seen.
+ */
+export function orderOf(catalog: CatalogView, command: Change, { hasLeft, commands, grant }: AskedChange): ChangeOrder {
   if (command.type === "deposit" && commands?.awaitsBytes === true) {
     commands.bring(command.sha256);
-    if (commands.former(replication.catalog) !== undefined) throw new DecidedElsewhere();
+    if (commands.former(catalog) !== undefined) throw new DecidedElsewhere();
   }
   const id = commands?.next();
-  if (id !== undefined && indexOfCommand(replication.catalog, id) !== undefined) throw new DecidedElsewhere();
-  const kept = id === undefined ? {} : { keepsAnswer: true as const };
-  const possible = possibleAt(readLevel(replication.catalog), command);
-  const outcome = await proposeAs(grant, batch ?? replication, { ...possible, ...kept, asker: { hasLeft, id } });
-  // One of a given id may have been decided long ago, and is answered as it was then.
-  if (id === undefined && !isOutdated(outcome, preconditions)) sight.decided();
-  if (!mayAnswer(outcome, possible)) throw new DecidedElsewhere();
-  return outcome;
+  if (id !== undefined && indexOfCommand(catalog, id) !== undefined) throw new DecidedElsewhere();
+  const kept = id === undefined ? undefined : { keepsAnswer: true as const };
+  return { ...possibleAt(readLevel(catalog), command), ...kept, provenBy: grant.provenBy, asker: { hasLeft, id } };
+}
+
+/** Takes the result of a proposal. @throws {DepositoError} its error; `no-quorum` if the outcome is another command's. */
+export function outcomeOf(proposed: ChangeOrder, result: Settled, asked: AskedChange, sight: Sight): Outcome {
+  if (result instanceof DepositoError) throw result;
+  // A command with a given id may have been decided long ago, so its outcome says nothing about the present.
+  if (proposed.asker?.id === undefined && !isOutdated(result, asked.preconditions)) sight.decided();
+  if (!mayAnswer(result, proposed)) throw new DecidedElsewhere();
+  return result;
 }
 
 function possibleAt(level: number, command: Change): Change {

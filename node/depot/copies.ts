@@ -5,9 +5,7 @@ import { memberInLife } from "../catalog/members.ts";
 import { rankBeside } from "../catalog/placement.ts";
 import { readBlob } from "../catalog/tables.ts";
 import type { BlobFacts, Copy, FileRecord } from "../catalog/types.ts";
-import { checksumsOf } from "../storage/blobs/format.ts";
 import type { FileExtent, SmallBlob } from "../storage/types.ts";
-import type { ReceivedFacts } from "./body-reader.ts";
 import type { DepotOptions } from "./options.ts";
 import type { Asked } from "./types.ts";
 
@@ -38,33 +36,48 @@ export interface DurableCopies {
   readonly failed: readonly FailedCopy[];
 }
 
+/** A small blob, held in memory, and where it goes. */
+export interface SmallCopy {
+  readonly plan: CopyPlan;
+  readonly blob: SmallBlob;
+}
+
+/** Stores small blobs on their chosen nodes, with one call to each node. Where nodes fail, a blob may be left with too few copies. */
+export async function storeCopies(options: DepotOptions, all: readonly SmallCopy[]): Promise<readonly DurableCopies[]> {
+  const byNode = new Map<NodeId, SmallBlob[]>();
+  for (const { plan, blob } of all)
+    for (const node of plan.takers.slice(0, plan.count))
+      if (byNode.get(node)?.push(blob) === undefined) byNode.set(node, [blob]);
+  const calls = await attemptEach([...byNode], ([node, blobs]) => storeOn(options, node, blobs));
+  const errors = new Map(calls.failed.map(({ target: [node], error }) => [node, error]));
+  const results = new Map(calls.succeeded.map(({ target: [node], result }) => [node, result.values()]));
+  for (const [node, error] of errors) noteFailures(options, [{ node, error }]);
+  return all.map(({ plan, blob }) => {
+    const copies: Copy[] = [];
+    const failed: FailedCopy[] = [];
+    for (const node of plan.takers.slice(0, plan.count)) {
+      const staged = results.get(node)?.next().value;
+      if (staged !== undefined) copies.push(copyOf(plan, { node, staged }));
+      else failed.push({ node, error: errors.get(node) ?? arrivedDamaged(options, node, blob) });
+    }
+    return { blob: blob.facts, copies, failed };
+  });
+}
+
 /**
- * Stores a small body, held in memory, on the chosen nodes at once, and on spare ones if too many of those fail.
+ * Stores a small blob on spare nodes until there are enough copies.
  * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
  */
-export async function storeCopies(
+export function storeOnSpares(
   options: DepotOptions,
-  plan: CopyPlan,
-  received: ReceivedFacts,
-  bytes: Uint8Array,
+  { plan, blob }: SmallCopy,
+  made: DurableCopies,
 ): Promise<DurableCopies> {
-  const blob: BlobFacts = { blobId: plan.blobId, ...received };
-  // At once, because holders compare this instead of the hash.
-  const checksum = checksumsOf(blob.blobId, bytes).tableCrc;
-  const leave = await options.clients.travelling.enter(plan.clientId, bytes.length, {
-    whenLeft: plan.whenLeft,
+  return topUp(options, plan, made, async (node) => {
+    const [staged] = await storeOn(options, node, [blob]);
+    if (staged === undefined) throw arrivedDamaged(options, node, blob);
+    return staged;
   });
-  const takers = plan.takers.slice(0, plan.count);
-  const first = await attemptEach(takers, (node) => storeOn(options, node, { facts: blob, bytes, checksum })).finally(
-    leave,
-  );
-  const made: DurableCopies = {
-    blob,
-    copies: first.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result })),
-    failed: first.failed.map(({ target, error }) => ({ node: target, error })),
-  };
-  noteFailures(options, made.failed);
-  return topUp(options, plan, made, (node) => storeOn(options, node, { facts: blob, bytes, checksum }));
 }
 
 /**
@@ -143,7 +156,7 @@ export async function topUp(
   made: DurableCopies,
   make: (node: NodeId, copies: readonly Copy[]) => Promise<Staged>,
 ): Promise<DurableCopies> {
-  if (countUsable(options, made.copies) >= plan.enough) return made;
+  if (hasEnough(options, plan, made)) return made;
   const copies = [...made.copies];
   const failed = [...made.failed];
   const tried = new Set([...copies, ...failed].map(({ node }) => node));
@@ -165,6 +178,11 @@ export async function topUp(
   throw tooFewCopies(plan, copies.length, failed);
 }
 
+/** Whether the deposit may be proposed with these copies. */
+export function hasEnough(options: DepotOptions, plan: CopyPlan, made: DurableCopies): boolean {
+  return countUsable(options, made.copies) >= plan.enough;
+}
+
 function countUsable({ replication }: DepotOptions, copies: readonly Copy[]): number {
   const members = replication.members();
   return copies.filter(({ node, life }) => memberInLife(members, node, life)?.state === "member").length;
@@ -176,9 +194,18 @@ export function copyOf(plan: CopyPlan, { node, staged }: MadeCopy): Copy {
   return { node, life, staged };
 }
 
-function storeOn({ self, holder, peers }: DepotOptions, node: NodeId, blob: SmallBlob): Promise<Staged> {
-  if (node === self) return holder.storeOne(blob);
-  return peers.storeSmall(node, blob.facts, blob.bytes, blob.checksum);
+async function storeOn(
+  { self, holder, peers }: DepotOptions,
+  node: NodeId,
+  blobs: readonly SmallBlob[],
+): Promise<readonly (Staged | undefined)[]> {
+  if (node !== self) return await peers.storeSmall(node, blobs);
+  return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.staged));
+}
+
+function arrivedDamaged({ logger }: DepotOptions, node: NodeId, { facts }: SmallBlob): DepositoError {
+  logger.warn({ holder: node, blob: facts.blobId }, "a blob arrived damaged at a holder");
+  return new DepositoError("digest-mismatch", `blob ${facts.blobId} arrived damaged`);
 }
 
 export async function pullTo(

@@ -14,6 +14,7 @@ import { authenticate, authenticateAhead, isValid, registerClient, replaceSecret
 import { ClusterEvents } from "./cluster-events.ts";
 import { clusterStatus } from "./cluster-status.ts";
 import { deposit, foreseeDeposit } from "./deposit.ts";
+import { DepositBatches } from "./deposit-batches.ts";
 import { edit, planEdit } from "./edit.ts";
 import { fileEvents } from "./file-events.ts";
 import { nodesNow, standingOf, standingsNow } from "./file-standing.ts";
@@ -73,13 +74,14 @@ export function createDepot(node: DepotOptions): RunningDepot {
   const closing = new AbortController();
   let sealing = Promise.resolve();
   const events = new ClusterEvents({ ...options, status });
+  const depositing = { ...door, batches: new DepositBatches(door) };
   const depositNow = (request: DepositRequest) =>
-    clients.during(() => asAllowed(request, (allowed) => deposit(door, allowed)));
+    clients.during(() => asAllowed(request, (allowed) => deposit(depositing, allowed)));
   const ownUploads = keepUploads(node, depositNow);
   const uploads = new AnyNodesUploads({
     ...options,
     own: ownUploads,
-    foresee: (grant, facts) => foreseeDeposit(options, ledger, { ...facts, grant, declaredBytes: facts.sizeBytes }),
+    foresee: (grant, facts) => foreseeDeposit(options, { ...facts, grant, declaredBytes: facts.sizeBytes }),
   });
   const single = {
     deposit: depositNow,

@@ -6,11 +6,17 @@ import type { CompletedUpload, FileRecord, Preconditions } from "../catalog/type
 import type { FileExtent } from "../storage/types.ts";
 import type { Asked } from "./types.ts";
 
+/** The bytes of a request, to be read once. */
+export interface Body extends AsyncIterable<Uint8Array> {
+  /** All of them without waiting, as most small ones come with their request; undefined: nothing was read, so iterate. */
+  takeArrived?(): Uint8Array | undefined;
+}
+
 /** What a door passes on of a `PUT /v1/files/{name}`. */
 export interface DepositRequest extends Asked {
   readonly name: FileName;
   /** The body; ends early with `upload-aborted` when the client goes away, `upload-timeout` when it is silent too long. */
-  readonly body: AsyncIterable<Uint8Array>;
+  readonly body: Body;
   /** `Content-Length`; undefined for a chunked body. */
   readonly declaredBytes: number | undefined;
   /** The file that has these very bytes already: its holders copy their own replicas, and the body is read only where none can. */

@@ -5,7 +5,7 @@ import { fileTag } from "../catalog/preconditions.ts";
 import { readFile, readLevel } from "../catalog/tables.ts";
 import type { FileRecord, Preconditions } from "../catalog/types.ts";
 import { type HolderOptions, isAtHand } from "./at-hand.ts";
-import type { BodyReader } from "./body-reader.ts";
+import { type BodyReader, smallBytes } from "./body-reader.ts";
 import { type Done, otherRequest, possibleTerms } from "./change.ts";
 import type { DepotOptions } from "./options.ts";
 import type { DepositAnswer, DepositRequest, Depot } from "./types.ts";
@@ -64,6 +64,43 @@ export function refuseOtherBytes({ blob }: FileRecord, brought: Brought): void {
 /** Preconditions for restoring lost bytes: they may replace only themselves. */
 export function onlyOver({ blob }: FileRecord): Preconditions {
   return { ifMatch: { type: "tags", tags: [fileTag(blob.sha256)] }, ifNoneMatch: undefined };
+}
+
+/** The request as it is done again where its bytes were lost: it changes nothing but them. */
+export function restoringRequest(request: DepositRequest, lost: FileRecord, body: BodyReader): DepositRequest {
+  body.mustPass((facts) => refuseOtherBytes(lost, facts));
+  const preconditions = onlyOver(lost);
+  return {
+    ...request,
+    terms: {},
+    found: undefined,
+    parts: undefined,
+    isNewVersion: undefined,
+    isRevert: undefined,
+    preconditions,
+  };
+}
+
+/** S3's retries are told apart by their bytes. This names them early, where their digest is declared or they are few. */
+export async function identifyByBytes(request: DepositRequest, body: BodyReader): Promise<void> {
+  const { commands, declaredSha256 } = request;
+  if (declaredSha256 !== undefined) return commands?.bring(declaredSha256);
+  if (commands === undefined || commands.isFirstAttempt || !body.isSmall) return;
+  request.wantBody();
+  if ((await body.whole(smallBytes)) !== undefined) commands.bring(body.facts.sha256);
+}
+
+/** What an earlier attempt has deposited, where this one was refused before its bytes could identify it. */
+export async function depositedBefore(
+  options: HolderOptions,
+  request: DepositRequest,
+  body: BodyReader,
+): Promise<FileRecord | undefined> {
+  const { commands } = request;
+  if (commands?.awaitsBytes !== true || commands.isFirstAttempt) return undefined;
+  request.wantBody();
+  commands.bring((await body.skip()).sha256);
+  return (await formerDeposit(options, request))?.record;
 }
 
 /** The record with its present holders, which change without a new version. */

@@ -47,15 +47,16 @@ export class ClientAccess {
   #accessOf(grant: Grant, response: Reply, proveAgain: () => Promise<unknown>): Access {
     const { clock, depot } = this.#options;
     const beganMs = clock.monotonicMs();
+    // After a while this node may not know yet that the credentials were replaced.
+    const isFresh = () => clock.monotonicMs() - beganMs < checkEveryMs && depot.isValid(grant);
     return {
+      isFresh,
       watch: () =>
         repeatedly(clock, checkEveryMs, () => {
           if (!depot.isValid(grant)) response.destroy();
         }),
       confirm: async () => {
-        // After a while this node may not know yet that they were replaced.
-        const isFresh = clock.monotonicMs() - beganMs < checkEveryMs && depot.isValid(grant);
-        if (!isFresh) await proveAgain();
+        if (!isFresh()) await proveAgain();
       },
     };
   }

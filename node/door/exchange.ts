@@ -8,6 +8,8 @@ import { percentDecode, type RequestTarget } from "./target.ts";
 
 /** Whether the credentials of a long request are still valid (`client-access.ts`). */
 export interface Access {
+  /** Whether `confirm` has nothing to wait for. */
+  isFresh(): boolean;
   /** Aborts the request as soon as this node knows that its credentials are not valid any more; the result ends that. */
   watch(): () => void;
   /**

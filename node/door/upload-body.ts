@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { passing } from "../base/passing-bytes.ts";
+import type { Body } from "../depot/file-requests.ts";
 import type { DoorPace } from "./door-pace.ts";
 import type { Access } from "./exchange.ts";
 import { type StatedDigest, withDigests } from "./headers/repr-digest.ts";
@@ -28,7 +29,7 @@ export interface UploadBodyOptions {
  * `upload-timeout` when it pauses too long, or the error of `tooLarge`. The time that the reader takes does not count
  * against the client.
  */
-export class UploadBody implements AsyncIterable<Uint8Array> {
+export class UploadBody implements Body {
   readonly #options: UploadBodyOptions;
   #receivedBytes = 0;
   #awaitedMs = 0;
@@ -59,6 +60,14 @@ export class UploadBody implements AsyncIterable<Uint8Array> {
   want(): void {
     if (this.awaited) this.#options.response.writeContinue();
     this.#continued = true;
+  }
+
+  takeArrived(): Uint8Array | undefined {
+    const { request, digests = [], access } = this.#options;
+    const isWhole = this.#receivedBytes === 0 && !request.destroyed && !this.awaited && this.#hasArrived;
+    if (!isWhole || digests.length > 0 || access?.isFresh() === false) return undefined;
+    const chunks = [...this.#arrived()];
+    return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {

@@ -1,8 +1,9 @@
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
-import type { NodeId, Staged } from "../base/ids.ts";
+import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import type { Address, BlobFacts } from "../catalog/types.ts";
+import type { Address } from "../catalog/types.ts";
+import type { SmallBlob } from "../storage/types.ts";
 import { answerTo, CallLine, type Dial, type PeerDeadlines, PeerLines } from "./call-lines.ts";
 import type { Hello } from "./calls/hello.ts";
 import { parseHello } from "./calls/hello.ts";
@@ -15,7 +16,7 @@ import { remoteUploads } from "./calls/uploads.ts";
 import type { GroupSecrets } from "./encryption.ts";
 import { dial, handshakeOf, nameOf } from "./handshake.ts";
 import { SocketLine } from "./line.ts";
-import { SmallBlobBatcher } from "./small-blob-batcher.ts";
+import { SmallBlobBatcher, type StagedBlobs } from "./small-blob-batcher.ts";
 import type { PeerClient, PeerDirectory, SnapshotChunk, SnapshotCursor } from "./types.ts";
 
 export interface PeerClientOptions extends GroupSecrets {
@@ -68,18 +69,18 @@ export class CallingPeerClient implements PeerClient {
     }
   }
 
-  async storeSmall(to: NodeId, facts: BlobFacts, bytes: Uint8Array, checksum?: number): Promise<Staged> {
-    invariant(bytes.length === facts.sizeBytes, () => `${bytes.length} bytes of a blob of ${facts.sizeBytes}`);
+  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
+    for (const { facts, bytes } of blobs)
+      invariant(bytes.length === facts.sizeBytes, () => `${bytes.length} bytes of a blob of ${facts.sizeBytes}`);
     let batcher = this.#batchers.get(to);
     if (batcher === undefined) {
       batcher = new SmallBlobBatcher({
-        clock: this.#options.clock,
         maxBytes: this.#options.maxSmallBatchBytes,
-        post: (blobs) => store(this.#to(to), blobs),
+        post: (all) => store(this.#to(to), all),
       });
       this.#batchers.set(to, batcher);
     }
-    return await batcher.store({ facts, bytes, checksum });
+    return await batcher.store(blobs);
   }
 
   readonly openSink: PeerClient["openSink"] = (to, blobId, expectedBytes, hasChecksum = false) =>

@@ -1,86 +1,69 @@
-import type { Clock } from "../base/clock.ts";
-import { DepositoError } from "../base/errors.ts";
-import { Gathering } from "../base/gathering.ts";
+import type { DepositoError } from "../base/errors.ts";
 import type { Staged } from "../base/ids.ts";
 import type { SmallBlob } from "../storage/types.ts";
 
+/** One for each blob, in their order. Undefined: it arrived damaged. */
+export type StagedBlobs = readonly (Staged | undefined)[];
+
 export interface BatcherOptions {
-  readonly clock: Clock;
-  /** Blob bytes in one request; a larger blob travels alone. */
+  /** Blob bytes in one request; a larger batch travels alone. */
   readonly maxBytes: number;
-  /** One request; one result each, in order. Undefined: the blob arrived damaged. */
-  readonly post: (blobs: readonly SmallBlob[]) => Promise<readonly (Staged | undefined)[]>;
+  /** Makes one request. */
+  readonly post: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
 }
 
-interface Waiting extends SmallBlob {
-  readonly resolve: (staged: Staged) => void;
-  readonly reject: (error: unknown) => void;
+interface Waiting extends PromiseWithResolvers<StagedBlobs> {
+  readonly blobs: readonly SmallBlob[];
 }
 
-/** Gathers small blobs for one peer into few requests: those that come during one request share the next. */
+const maxBlobs = 512;
+
+/** Keeps one request for small blobs in flight to a peer. The batches that come meanwhile share the next. */
 export class SmallBlobBatcher {
-  readonly #own: BatcherOptions;
-  readonly #gathering: Gathering;
+  readonly #options: BatcherOptions;
   readonly #waiting: Waiting[] = [];
-  #isUnderWay = false;
-  #isSendDue = false;
+  #isSending = false;
 
   constructor(options: BatcherOptions) {
-    this.#own = options;
-    this.#gathering = new Gathering(options.clock);
+    this.#options = options;
   }
 
-  store({ facts, bytes, checksum }: SmallBlob): Promise<Staged> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ facts, bytes, checksum, resolve, reject });
-      this.#sendSoon();
-    });
+  store(blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
+    const { promise, resolve, reject } = Promise.withResolvers<StagedBlobs>();
+    this.#waiting.push({ blobs, promise, resolve, reject });
+    if (!this.#isSending) void this.#sendAll();
+    return promise;
   }
 
-  /** Fails all waiting blobs. */
+  /** Fails all waiting batches. */
   giveUp(error: DepositoError): void {
     for (const { reject } of this.#waiting.splice(0)) reject(error);
   }
 
-  #sendSoon(): void {
-    if (this.#isSendDue || this.#isUnderWay || this.#waiting.length === 0) return;
-    this.#isSendDue = true;
-    this.#gathering.after(() => {
-      this.#isSendDue = false;
-      if (this.#waiting.length === 0) return;
-      this.#isUnderWay = true;
-      void this.#send(this.#takeBatch()).finally(() => {
-        this.#isUnderWay = false;
-        this.#sendSoon();
-      });
-    });
-  }
-
-  #takeBatch(): readonly Waiting[] {
-    let count = 0;
-    let sizeBytes = 0;
-    for (const { bytes } of this.#waiting) {
-      sizeBytes += bytes.length;
-      if (count > 0 && (sizeBytes > this.#own.maxBytes || count >= maxCount)) break;
-      count += 1;
-    }
-    this.#gathering.took(count);
-    return this.#waiting.splice(0, count);
-  }
-
-  async #send(batch: readonly Waiting[]): Promise<void> {
-    try {
-      const results = await this.#own.post(batch);
-      let at = 0;
-      for (const { facts, resolve, reject } of batch) {
-        const staged = results[at++];
-        if (staged !== undefined) resolve(staged);
-        else reject(new DepositoError("digest-mismatch", `blob ${facts.blobId} arrived damaged`));
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    await Promise.resolve(); // the batches of several clients begin at the same moment
+    while (this.#waiting.length > 0) {
+      const batches = this.#takeNext();
+      try {
+        const results = await this.#options.post(batches.flatMap(({ blobs }) => blobs));
+        let at = 0;
+        for (const { blobs, resolve } of batches) resolve(results.slice(at, (at += blobs.length)));
+      } catch (error) {
+        for (const { reject } of batches) reject(error);
       }
-    } catch (error) {
-      for (const blob of batch) blob.reject(error);
     }
+    this.#isSending = false;
+  }
+
+  #takeNext(): readonly Waiting[] {
+    let [taken, count, sizeBytes] = [0, 0, 0];
+    for (const { blobs } of this.#waiting) {
+      count += blobs.length;
+      for (const { bytes } of blobs) sizeBytes += bytes.length;
+      if (taken > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;
+      taken += 1;
+    }
+    return this.#waiting.splice(0, taken);
   }
 }
-
-const maxCount = 512;

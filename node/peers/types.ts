@@ -2,6 +2,7 @@ import type { BlobId, ClusterId, Incarnation, LogIndex, NodeId, Staged, Term } f
 import type { Address, BlobFacts } from "../catalog/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/holder.ts";
+import type { SmallBlob } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { Hello } from "./calls/hello.ts";
 import type { NodeStatus } from "./status.ts";
@@ -60,8 +61,8 @@ export const maxBlobsPerRead = 512;
 /** Calls to peers. Every call has a deadline for progress and fails with a code. */
 export interface PeerClient {
   hello(address: Address): Promise<Hello>;
-  /** Stores one small blob there; calls that wait together travel in one request. `checksum`: as `SmallBlob` has it. */
-  storeSmall(to: NodeId, facts: BlobFacts, bytes: Uint8Array, checksum?: number): Promise<Staged>;
+  /** Stores small blobs there; calls that wait together travel in one request. Undefined: that blob arrived damaged. */
+  storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]>;
   /**
    * The peer sets room aside for `expectedBytes`. `hasChecksum`: as `LocalHolder.openSink`.
    * @throws {DepositoError} `not-enough-space`, `peer-unreachable`

@@ -1,12 +1,10 @@
 import type { BlobId, Staged } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/holder.ts";
-import type { Collected, SmallBlob } from "../storage/types.ts";
+import type { Collected } from "../storage/types.ts";
 import type { Reservation } from "./disk/space-budget.ts";
 
 /** The same disk as the node itself looks after it; peers have no use for it. */
 export interface OwnDisk extends LocalHolder {
-  /** As `PeerClient.storeSmall`: those that wait together are stored as one. */
-  storeOne(blob: SmallBlob): Promise<Staged>;
   /** As `BlobStore` has them. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   awayIds(): AsyncIterable<readonly BlobId[]>;

@@ -7,12 +7,19 @@ import { logIndex, newClientId, newCommandId, type Sha256 } from "../../node/bas
 import { decodeProposal } from "../../node/catalog/codec.ts";
 import type { Command, Outcome } from "../../node/catalog/types.ts";
 import { Proposer } from "../../node/consensus/proposer.ts";
+import type { Order } from "../../node/consensus/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 const done: Outcome = { type: "done" };
 
 function command(label = "a client"): Command {
   return { type: "register-client", clientId: newClientId(), secretHash: "0".repeat(64) as Sha256, label, at: 1 };
+}
+
+function propose(proposer: Proposer, order: Order): Promise<Outcome> {
+  return new Promise((resolve, reject) =>
+    proposer.propose(order, (result) => (result instanceof Error ? reject(result) : resolve(result))),
+  );
 }
 
 function build(options: { readonly maxPendingBytes?: number } = {}) {
@@ -35,7 +42,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
 describe("proposer", () => {
   test("commands of one turn travel together, each with its id and the applied index as its basis", async () => {
     const { proposer, submitted } = build();
-    const outcomes = [proposer.propose(command()), proposer.propose(command())];
+    const outcomes = [propose(proposer, command()), propose(proposer, command())];
     await turn();
     assert.deepEqual(
       submitted.map(({ length }) => length),
@@ -54,7 +61,7 @@ describe("proposer", () => {
 
   test("an outcome is answered once, however often its command is applied", async () => {
     const { proposer, ids } = build();
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     await turn();
     const [[id]] = ids() as [[ReturnType<typeof decodeProposal>["id"]]];
     proposer.applied(id, done);
@@ -65,7 +72,7 @@ describe("proposer", () => {
   test("it is not submitted again while a slow link still has to take it", async () => {
     const { clock, proposer, state, ids } = build();
     state.queuedBytes = 1;
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     await turn();
     clock.advance(2000);
     assert.equal(ids().length, 1);
@@ -80,9 +87,9 @@ describe("proposer", () => {
 
   test("one that has left is submitted again, though later ones keep the link busy", async () => {
     const { clock, proposer, state, ids, submitted } = build();
-    const outcomes = [proposer.propose(command())];
+    const outcomes = [propose(proposer, command())];
     await turn();
-    outcomes.push(proposer.propose(command()));
+    outcomes.push(propose(proposer, command()));
     await turn();
     state.queuedBytes = submitted.flat().at(-1)?.length ?? 0;
     clock.advance(1000);
@@ -94,7 +101,7 @@ describe("proposer", () => {
 
   test("without a word it is submitted again under the same id, after 1 s, then after 2 s more", async () => {
     const { clock, proposer, ids } = build();
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     await turn();
     const [[id]] = ids() as [[ReturnType<typeof decodeProposal>["id"]]];
     for (const [afterMs, count] of [
@@ -117,7 +124,7 @@ describe("proposer", () => {
 
   test("a leader that becomes known gets everything unanswered at once", async () => {
     const { proposer, ids } = build();
-    const outcomes = [proposer.propose(command()), proposer.propose(command())];
+    const outcomes = [propose(proposer, command()), propose(proposer, command())];
     await turn();
     proposer.resubmit();
     const [first, again] = ids();
@@ -130,7 +137,7 @@ describe("proposer", () => {
 
   test("at its deadline it ends with no-quorum, and a late outcome is dropped", async () => {
     const { clock, proposer, ids } = build();
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     await turn();
     clock.advance(5000);
     await assert.rejects(outcome, (error) => hasCode(error, "no-quorum"));
@@ -140,7 +147,7 @@ describe("proposer", () => {
 
   test("refused as expired, it is proposed anew under another id and a newer basis, within the same deadline", async () => {
     const { clock, proposer, submitted, state } = build();
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     await turn();
     const [first] = submitted.flat().map(decodeProposal);
     assert.ok(first);
@@ -159,7 +166,7 @@ describe("proposer", () => {
   test("much that waits is submitted in parts of at most 1 MiB", async () => {
     const { proposer, submitted } = build({ maxPendingBytes: 1 << 30 });
     const outcomes = Array.from({ length: 5000 }, () =>
-      proposer.propose(command("x".repeat(250))).catch(() => undefined),
+      propose(proposer, command("x".repeat(250))).catch(() => undefined),
     );
     await turn();
     assert.ok(submitted.length > 1);
@@ -171,13 +178,13 @@ describe("proposer", () => {
 
   test("when too much waits, no more is taken: at once, and until something was answered", async () => {
     const { proposer, ids } = build({ maxPendingBytes: 2000 });
-    const outcomes = [proposer.propose(command()), proposer.propose(command())];
-    await assert.rejects(proposer.propose(command()), (error) => hasCode(error, "too-many-requests"));
+    const outcomes = [propose(proposer, command()), propose(proposer, command())];
+    await assert.rejects(propose(proposer, command()), (error) => hasCode(error, "too-many-requests"));
     await turn();
     const [first, second] = ids().flat();
     assert.ok(first && second);
     proposer.applied(first, done);
-    const third = proposer.propose(command());
+    const third = propose(proposer, command());
     await turn();
     for (const id of ids().flat()) proposer.applied(id, done);
     assert.deepEqual(await Promise.all([...outcomes, third]), [done, done, done]);
@@ -185,10 +192,10 @@ describe("proposer", () => {
 
   test("stopping gives up what waits, refuses what comes, and submits nothing any more", async () => {
     const { clock, proposer, submitted } = build();
-    const outcome = proposer.propose(command());
+    const outcome = propose(proposer, command());
     proposer.stop();
     await assert.rejects(outcome, (error) => hasCode(error, "no-quorum"));
-    await assert.rejects(proposer.propose(command()), (error) => hasCode(error, "no-quorum"));
+    await assert.rejects(propose(proposer, command()), (error) => hasCode(error, "no-quorum"));
     await turn();
     clock.advance(10_000);
     assert.deepEqual(submitted, []);
@@ -196,18 +203,18 @@ describe("proposer", () => {
 
   test("a command that cannot be encoded is refused and leaves nothing behind", async () => {
     const { proposer } = build();
-    await assert.rejects(proposer.propose(command("x".repeat(300))), (error) => hasCode(error, "invalid-request"));
+    await assert.rejects(propose(proposer, command("x".repeat(300))), (error) => hasCode(error, "invalid-request"));
     assert.equal(proposer.pending.count, 0);
   });
 
   test("what is not waited for any more is not sent, nor sent again", async () => {
     const { clock, proposer, submitted } = build();
     let hasLeft = true;
-    const never = proposer.propose({ ...command(), asker: { hasLeft: () => hasLeft } });
+    const never = propose(proposer, { ...command(), asker: { hasLeft: () => hasLeft } });
     await assert.rejects(never, { code: "upload-aborted" });
     assert.deepEqual(submitted.flat(), []);
     hasLeft = false;
-    const late = proposer.propose({ ...command(), asker: { hasLeft: () => hasLeft } });
+    const late = propose(proposer, { ...command(), asker: { hasLeft: () => hasLeft } });
     await turn();
     assert.equal(submitted.flat().length, 1);
     hasLeft = true;
@@ -219,7 +226,7 @@ describe("proposer", () => {
   test("a request that comes twice waits for one command", async () => {
     const { proposer, submitted } = build();
     const id = newCommandId();
-    const both = [{ id, hasLeft: () => true }, { id }].map((asker) => proposer.propose({ ...command(), asker }));
+    const both = [{ id, hasLeft: () => true }, { id }].map((asker) => propose(proposer, { ...command(), asker }));
     await turn();
     assert.equal(submitted.flat().length, 1);
     proposer.applied(id, done);

@@ -78,17 +78,18 @@ test("Deposit: however many clients say nothing for a while, others are not held
   await Promise.all(slowOnes);
 });
 
-for (const { kind, type, count, bytesOfEach } of [
-  { kind: "large", type: "commit", count: 64, bytesOfEach: sizeBytes },
-  { kind: "small", type: "store", count: 512, bytesOfEach: 64 * 1024 },
+for (const { kind, type, count, calls, bytesOfEach } of [
+  { kind: "large", type: "commit", count: 64, calls: 64, bytesOfEach: sizeBytes },
+  // They fill the memory budget, in batches of 4 MiB.
+  { kind: "small", type: "store", count: 512, calls: 8, bytesOfEach: 64 * 1024 },
 ])
   test(`Deposit: disks that hang hold up the ${kind} bodies on their way to them, and no others`, async () => {
     const disk = Promise.withResolvers<void>();
     const full = Promise.withResolvers<void>();
     let waiting = 0;
     cluster.onCall = async (call) => {
-      if (call.type !== type || waiting === count) return;
-      if (++waiting === count) full.resolve();
+      if (call.type !== type || waiting === calls) return;
+      if (++waiting === calls) full.resolve();
       await disk.promise;
     };
     const bytes = someBytes(bytesOfEach);

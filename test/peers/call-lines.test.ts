@@ -12,6 +12,7 @@ import { type Line, type LineEvents, SocketLine } from "../../node/peers/line.ts
 import { ManualClock } from "../support/manual-clock.ts";
 import { factsOf, ok } from "./support/nodes.ts";
 import { answerInPlaceOf, bytesOf, failsWith, never, pair, readAll } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 
 const bytes = bytesOf("a small blob");
 
@@ -37,7 +38,7 @@ async function answeredBy(answer: (asked: Asked) => void, clock?: Clock) {
   );
   const client = door.client(clock && { clock });
   return {
-    store: () => client.storeSmall(holder.id, factsOf(bytes), bytes),
+    store: () => storeOne(client, holder.id, factsOf(bytes), bytes),
     connections: () => sockets.length,
     client,
     holder,
@@ -153,7 +154,7 @@ test("Call lines: a call that begins in the moment in which its peer is given up
 test("Call lines: why a holder could not is told, but for its mistakes, and the stream goes on", async () => {
   const { door, holder } = await pair();
   const client = door.client();
-  const store = () => client.storeSmall(holder.id, factsOf(bytes), bytes);
+  const store = () => storeOne(client, holder.id, factsOf(bytes), bytes);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(store(), failsWith("not-enough-space"));
   holder.holder.refuseWith = new TypeError("an ordinary mistake");
@@ -166,7 +167,7 @@ test("Call lines: why a holder could not is told, but for its mistakes, and the 
 test("Call lines: a node that stops ends them, and is unreachable from then on", async () => {
   const { door, holder } = await pair();
   const client = door.client();
-  await client.storeSmall(holder.id, factsOf(bytes), bytes);
+  await storeOne(client, holder.id, factsOf(bytes), bytes);
   await holder.close();
   for (let again = 0; again < 2; again++)
     await assert.rejects(client.discard(holder.id, [factsOf(bytes).blobId]), failsWith("peer-unreachable"));

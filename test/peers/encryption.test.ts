@@ -12,6 +12,7 @@ import { Encryption, type PeerEncryption } from "../../node/peers/encryption.ts"
 import { ManualClock } from "../support/manual-clock.ts";
 import { factsOf, Group, ok, type TestNode } from "./support/nodes.ts";
 import { atEnd, failsWith, never, rawServer, readAll, start } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 import { heartbeat } from "./support/streams.ts";
 
 const bytes = Buffer.from("these words can be read by who listens ".repeat(10_000));
@@ -58,7 +59,7 @@ async function useAll(door: TestNode, holder: TestNode): Promise<void> {
   assert.deepEqual(await readAll(await client.readBlob(holder.id, facts.blobId, range, never)), bytes);
   const small = bytes.subarray(0, 500);
   const smallFacts = factsOf(small);
-  await client.storeSmall(holder.id, smallFacts, small);
+  await storeOne(client, holder.id, smallFacts, small);
   const whole = { start: 0, end: small.length };
   assert.deepEqual(await readAll(await client.readBlob(holder.id, smallFacts.blobId, whole, never)), small);
   await door.events.until("connected");
@@ -111,7 +112,7 @@ test("Encryption: another secret gets nothing, and its owner hears what may be w
     return failsWith("not-a-member")(error);
   };
   await assert.rejects(client.openSink(holder.id, facts.blobId), refused);
-  await assert.rejects(client.storeSmall(holder.id, facts, bytes), refused);
+  await assert.rejects(storeOne(client, holder.id, facts, bytes), refused);
   assert.equal(holder.holder.blobs.size, 0);
 });
 

@@ -16,6 +16,7 @@ import {
   rawServer,
   start,
 } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 
 test("hello: a node says who it is, to who only knows its address and the secret", async () => {
   const { group, door, holder } = await pair();
@@ -45,7 +46,7 @@ test("Every call to a node that does not listen, or is not known, fails as unrea
   const facts = factsOf(bytes);
   for (const to of [n2, nodeId("n9")]) {
     const calls = [
-      () => client.storeSmall(to, facts, bytes),
+      () => storeOne(client, to, facts, bytes),
       () => client.openSink(to, facts.blobId),
       () => client.readBlob(to, facts.blobId, { start: 0, end: 1 }, never),
       () => client.askToPull(to, n1, facts),
@@ -62,7 +63,7 @@ test("Every call but hello of who is no member any more fails as not-a-member", 
   const bytes = bytesOf("x");
   const facts = factsOf(bytes);
   const calls = [
-    () => client.storeSmall(holder.id, facts, bytes),
+    () => storeOne(client, holder.id, facts, bytes),
     () => client.openSink(holder.id, facts.blobId),
     () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 1 }, never),
     () => client.askToPull(holder.id, door.id, facts),
@@ -101,7 +102,7 @@ for (const [what, args] of [
       () => client.hello(ok(group.members.get(holder.id)).address),
       () => client.askToPull(holder.id, door.id, facts),
       () => client.openSink(holder.id, facts.blobId),
-      () => client.storeSmall(holder.id, facts, bytesOf("x")),
+      () => storeOne(client, holder.id, facts, bytesOf("x")),
       () => client.uploads(holder.id).look({ clientId: newClientId(), uploadId: newUploadId(holder.id) }),
     ])
       await assert.rejects(call(), failsWith("peer-refused"), call.toString());
@@ -199,7 +200,7 @@ test("A failed disk, a damaged catalog and a bug are handed to the peer's own pr
   ];
   for (const failure of failures) {
     holder.holder.refuseWith = failure;
-    await assert.rejects(door.client().storeSmall(holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable"));
+    await assert.rejects(storeOne(door.client(), holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable"));
   }
   assert.deepEqual(holder.fatal, failures);
 });

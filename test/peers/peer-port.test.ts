@@ -14,6 +14,7 @@ import { ManualClock } from "../support/manual-clock.ts";
 import { MemoryHolder } from "./support/memory-holder.ts";
 import { factsOf, Group, type NodeChanges, nodeId, ok, type TestNode } from "./support/nodes.ts";
 import { atEnd, bytesOf, start } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 import { dial } from "./support/streams.ts";
 
 /** A node, and a line to it on which a test says what it likes. */
@@ -239,7 +240,7 @@ for (const peerEncryption of ["off", "on"] as const)
     atEnd(() => silent.forEach((socket) => socket.destroy()));
     await Promise.all(silent.map((socket) => once(socket, "connect")));
     // It comes behind all of them.
-    await door.client().storeSmall(holder.id, facts, Buffer.of(1));
+    await storeOne(door.client(), holder.id, facts, Buffer.of(1));
     const open = await promisify(holder.server.getConnections.bind(holder.server))();
     assert.ok(open < maxUnauthenticated + 10, `${open} connections, of which some are of peers`);
   });

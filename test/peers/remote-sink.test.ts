@@ -10,6 +10,7 @@ import { examples } from "../support/long-form.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { factsOf, ok } from "./support/nodes.ts";
 import { bytesOf, failsWith, never, OutlastingClock, pair, rawServer } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 
 test("openSink: a blob written in chunks of any size, none and empty ones too, lies whole on the peer", async () => {
   const { door, holder } = await pair();
@@ -182,10 +183,7 @@ test("openSink: a node that accepts the connection and says nothing is given up"
   ok(group.members.get(holder.id)).address = { host: "127.0.0.1", port };
   const client = door.client({ deadlines: { handshakeMs: 100, progressMs: 100 } });
   await assert.rejects(client.openSink(holder.id, newBlobId()), failsWith("peer-unreachable"));
-  await assert.rejects(
-    client.storeSmall(holder.id, factsOf(bytesOf("x")), bytesOf("x")),
-    failsWith("peer-unreachable"),
-  );
+  await assert.rejects(storeOne(client, holder.id, factsOf(bytesOf("x")), bytesOf("x")), failsWith("peer-unreachable"));
 });
 
 test("openSink: a commit that takes longer than the deadline succeeds, for the node shows that it lives", async () => {

@@ -8,12 +8,13 @@ import { dial } from "../../node/peers/handshake.ts";
 import { SocketLine } from "../../node/peers/line.ts";
 import { factsOf, ok } from "./support/nodes.ts";
 import { bytesOf, failsWith, handshakeOf, never, pair } from "./support/pair.ts";
+import { storeOne } from "./support/store-one.ts";
 
 test("storeSmall: a blob lies on the peer when it is answered, with the peer's staged number", async () => {
   const { door, holder } = await pair();
   const bytes = bytesOf("a small blob");
   const facts = factsOf(bytes);
-  const staged = await door.client().storeSmall(holder.id, facts, bytes);
+  const staged = await storeOne(door.client(), holder.id, facts, bytes);
   const kept = ok(holder.holder.blobs.get(facts.blobId));
   assert.deepEqual(kept, { facts, bytes, staged });
 });
@@ -23,7 +24,7 @@ test("storeSmall: blobs that wait together travel together, each with its own an
   const client = door.client();
   const blobs = Array.from({ length: 100 }, (_, at) => bytesOf(`blob ${at}`));
   const facts = blobs.map((bytes) => factsOf(bytes));
-  const staged = await Promise.all(blobs.map((bytes, at) => client.storeSmall(holder.id, ok(facts[at]), bytes)));
+  const staged = await Promise.all(blobs.map((bytes, at) => storeOne(client, holder.id, ok(facts[at]), bytes)));
   assert.deepEqual(holder.holder.batches, [100]);
   assert.deepEqual(
     staged,
@@ -39,7 +40,7 @@ test("storeSmall: one batch is under way at a time, and the rest waits together"
   const stored: Promise<unknown>[] = [];
   for (let at = 0; at < 10; at += 1) {
     const bytes = bytesOf(`blob ${at}`);
-    stored.push(client.storeSmall(holder.id, factsOf(bytes), bytes));
+    stored.push(storeOne(client, holder.id, factsOf(bytes), bytes));
     await new Promise(setImmediate);
   }
   gate.resolve();
@@ -57,14 +58,14 @@ test("storeSmall: when the peer is given up, what waits fails with what is under
   const failed: Promise<unknown>[] = [];
   for (let at = 0; at < 10; at += 1) {
     const bytes = bytesOf(`blob ${at}`);
-    failed.push(assert.rejects(client.storeSmall(holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable")));
+    failed.push(assert.rejects(storeOne(client, holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable")));
     await new Promise(setImmediate);
   }
   client.giveUp(holder.id);
   await Promise.all(failed);
   gate.resolve();
   const bytes = bytesOf("after it");
-  await client.storeSmall(holder.id, factsOf(bytes), bytes);
+  await storeOne(client, holder.id, factsOf(bytes), bytes);
   assert.ok(holder.holder.batches.length <= 2, `sent all the same: ${holder.holder.batches.join(", ")}`);
 });
 
@@ -72,7 +73,7 @@ test("storeSmall: a batch is bounded in bytes, and one blob beyond the bound tra
   const { door, holder } = await pair();
   const client = door.client();
   const blobs = [3, 3, 3, 8].map((mib) => Buffer.alloc(mib * 1024 * 1024, mib));
-  await Promise.all(blobs.map((bytes) => client.storeSmall(holder.id, factsOf(bytes), bytes)));
+  await Promise.all(blobs.map((bytes) => storeOne(client, holder.id, factsOf(bytes), bytes)));
   assert.deepEqual(
     holder.holder.batches.toSorted((one, other) => one - other),
     [1, 1, 2],
@@ -84,8 +85,8 @@ test("storeSmall: a blob that arrives damaged fails alone", async () => {
   const client = door.client();
   const good = bytesOf("good");
   const results = await Promise.allSettled([
-    client.storeSmall(holder.id, factsOf(good), good),
-    client.storeSmall(holder.id, factsOf(bytesOf("true")), bytesOf("fals")),
+    storeOne(client, holder.id, factsOf(good), good),
+    storeOne(client, holder.id, factsOf(bytesOf("true")), bytesOf("fals")),
   ]);
   assert.equal(results[0].status, "fulfilled");
   assert.ok(results[1].status === "rejected" && hasCode(results[1].reason, "digest-mismatch"));
@@ -96,7 +97,7 @@ test("storeSmall: a peer gets the checksums that are known, and an older door, w
   const client = door.client();
   const [one, other, last] = [bytesOf("one"), bytesOf("other"), bytesOf("last")];
   const stored = [[one, 0xffffffff] as const, [other, undefined] as const];
-  await Promise.all(stored.map(([bytes, checksum]) => client.storeSmall(holder.id, factsOf(bytes), bytes, checksum)));
+  await Promise.all(stored.map(([bytes, checksum]) => storeOne(client, holder.id, factsOf(bytes), bytes, checksum)));
   const [peer] = group.directory(door.id).peers();
   const dialed = { to: holder.id, address: ok(peer).address, purpose: "calls", signal: never } as const;
   const line = new SocketLine((await dial(handshakeOf(group.directory(door.id)), dialed)).socket);
@@ -110,5 +111,5 @@ test("storeSmall: a peer gets the checksums that are known, and an older door, w
 test("storeSmall: the size of the facts is the size of the bytes, or it is a bug", async () => {
   const { door, holder } = await pair();
   const facts = { ...factsOf(bytesOf("four")), sizeBytes: 5 };
-  await assert.rejects(door.client().storeSmall(holder.id, facts, bytesOf("four")), InvariantError);
+  await assert.rejects(storeOne(door.client(), holder.id, facts, bytesOf("four")), InvariantError);
 });

@@ -7,7 +7,8 @@ import { readMembers } from "../../node/catalog/tables.ts";
 import type { CatalogTotals, Command, Founding, MemberRecord, Outcome, TaskRow } from "../../node/catalog/types.ts";
 import { FileWatch } from "../../node/consensus/file-watch.ts";
 import { OwnStart } from "../../node/consensus/own-start.ts";
-import type { Order, Replication } from "../../node/consensus/types.ts";
+import type { Order, Replication, Settled } from "../../node/consensus/types.ts";
+import { expected } from "../../node/depot/propose.ts";
 import type { Configuration, Entry, RaftStatus } from "../../node/raft/types.ts";
 import { MapCatalog } from "./map-catalog.ts";
 import { nextPosition } from "./report-positions.ts";
@@ -74,6 +75,10 @@ export class InProcessReplication implements Replication {
       if (outcome === undefined) throw new Error(`entry ${index} was decided before it was proposed here`);
       return outcome;
     });
+  }
+
+  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]> {
+    return Promise.all(orders.map((order) => this.propose(order).catch(expected)));
   }
 
   async barrier(): Promise<void> {

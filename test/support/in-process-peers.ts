@@ -7,6 +7,7 @@ import type { Hello } from "../../node/peers/calls/hello.ts";
 import { reportLoss } from "../../node/peers/serving.ts";
 import type { BlobRead, PeerClient, SnapshotChunk } from "../../node/peers/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/holder.ts";
+import type { SmallBlob } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import type { OwnReplicas } from "../../node/upkeep/own-replicas.ts";
 import type { OwnDisk } from "../../node/upkeep/types.ts";
@@ -59,11 +60,10 @@ export class InProcessPeers implements PeerClient {
     this.#wire = wire;
   }
 
-  async storeSmall(to: NodeId, facts: BlobFacts, bytes: Uint8Array, checksum?: number): Promise<Staged> {
+  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]> {
     await this.#pass("store", to);
-    const [stored] = await this.#wire.holder(to).storeSmall([{ facts, bytes, checksum }]);
-    if (stored === undefined || "failed" in stored) throw new DepositoError("digest-mismatch", "not these bytes");
-    return stored.staged;
+    const results = await this.#wire.holder(to).storeSmall(blobs);
+    return results.map((stored) => ("failed" in stored ? undefined : stored.staged));
   }
 
   async openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink> {
@@ -172,10 +172,6 @@ export function watchedHolder(self: NodeId, holder: OwnDisk, wire: Wire): OwnDis
     async storeSmall(blobs) {
       await pass("store");
       return holder.storeSmall(blobs);
-    },
-    async storeOne(blob) {
-      await pass("store");
-      return holder.storeOne(blob);
     },
     async read(blobId, range, buffers) {
       await pass("read");

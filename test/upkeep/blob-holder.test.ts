@@ -152,23 +152,6 @@ describe("Local holder: small blobs", () => {
     }
   });
 
-  test("single ones at the same time are stored together, and each has its own answer", async () => {
-    const together: number[] = [];
-    const store: BlobStore["store"] = (group) => {
-      together.push(group.length);
-      return harness.store.store(group);
-    };
-    const target = holder({ blobs: watched({ store }) });
-    const [one, other] = [blobOf(10), blobOf(20)];
-    const damaged = target.storeOne({ ...blobOf(30), bytes: Buffer.alloc(30) });
-    const numbers = Promise.all([one, other].map((blob) => target.storeOne(blob)));
-    await rejectsWith("digest-mismatch", damaged);
-    const [first, second] = await numbers;
-    assert.deepEqual(together, [3]);
-    assert.ok(first !== undefined && second !== undefined && first < second);
-    assert.deepEqual(await readBack(harness.store, other.facts.blobId), other.bytes);
-  });
-
   test("with too much waiting for the disk more is refused, and taken again afterwards", async () => {
     const gate = Promise.withResolvers<void>();
     const target = holder({

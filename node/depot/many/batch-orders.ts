@@ -1,11 +1,11 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobId, CommandId } from "../../base/ids.ts";
+import type { CommandId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { checkedCommandBytes } from "../../catalog/codec.ts";
 import { indexOfCommand } from "../../catalog/recent-commands.ts";
 import type { FileCommand, Outcome } from "../../catalog/types.ts";
-import type { Order, Replication } from "../../consensus/types.ts";
-import type { ChosenNodes } from "../choose-nodes.ts";
+import type { Order, Replication, Settled } from "../../consensus/types.ts";
+import { expected } from "../propose.ts";
 import { formerOutcomes } from "./former-outcomes.ts";
 import type { ManyCommands } from "./many-commands.ts";
 import type { Together } from "./types.ts";
@@ -36,7 +36,6 @@ const mostBytes = 512 * 1024;
 export class BatchOrders implements Together {
   readonly #replication: Pick<Replication, "catalog" | "propose">;
   readonly #commands: ManyCommands | undefined;
-  #chosen: { readonly first: BlobId; readonly mostBytes: number; readonly nodes: ChosenNodes } | undefined;
   #underWay = 0;
   #waiting: Waiting[] = [];
 
@@ -57,15 +56,6 @@ export class BatchOrders implements Together {
     }
   }
 
-  /** The same nodes for all that have room, so that each holder gets many files in one message. */
-  chosen(blobId: BlobId, sizeBytes: number, choose: (first: BlobId) => ChosenNodes): ChosenNodes {
-    if (this.#chosen === undefined || sizeBytes > this.#chosen.mostBytes) {
-      const { first } = this.#chosen ?? { first: blobId };
-      this.#chosen = { first, mostBytes: sizeBytes, nodes: choose(first) };
-    }
-    return this.#chosen.nodes;
-  }
-
   /** As `Replication.propose`. */
   readonly propose = async (order: FileOrder): Promise<Outcome> => {
     const sizeBytes = checkedCommandBytes(order, mostBytes);
@@ -74,6 +64,10 @@ export class BatchOrders implements Together {
     this.#sendIfAllWait();
     return await waiting.promise;
   };
+
+  /** As `Replication.proposeAll`. */
+  readonly proposeAll = (orders: readonly FileOrder[]): Promise<readonly Settled[]> =>
+    Promise.all(orders.map((order) => this.propose(order).catch(expected)));
 
   #sendIfAllWait(): void {
     if (this.#waiting.length === 0 || this.#waiting.length < this.#underWay) return;

@@ -1,7 +1,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { Preconditions } from "../../catalog/types.ts";
-import type { Asked, DepositAnswer, Depot } from "../types.ts";
+import type { Asked, Body, DepositAnswer, Depot } from "../types.ts";
 import type { AskedOfMany, ChangeAnswer, FileChange, ManyVerbs, Result, SmallDeposit } from "./types.ts";
 
 export type SingleVerbs = Pick<Depot, "deposit" | "edit" | "remove">;
@@ -48,8 +48,13 @@ export async function depositOne(
   });
 }
 
-async function* onePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
+function onePiece(bytes: Uint8Array): Body {
+  return {
+    takeArrived: () => bytes,
+    async *[Symbol.asyncIterator]() {
+      yield bytes;
+    },
+  };
 }
 
 export async function changeOne(depot: SingleVerbs, asked: Asked, change: FileChange): Promise<ChangeAnswer> {

@@ -1,10 +1,9 @@
 import type { DepositoError } from "../../base/errors.ts";
-import type { BlobId, Sha256 } from "../../base/ids.ts";
+import type { Sha256 } from "../../base/ids.ts";
 import type { FileTerms } from "../../catalog/file-terms.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { FileRecord, Preconditions } from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
-import type { ChosenNodes } from "../choose-nodes.ts";
 import type { DepositRequest, EditRequest } from "../file-requests.ts";
 import type { Asked, DepositAnswer, RemovalTerms, Removed } from "../types.ts";
 import type { ManyCommands } from "./many-commands.ts";
@@ -12,11 +11,8 @@ import type { ManyCommands } from "./many-commands.ts";
 /** What came of one file of many: a refused one stops no other. */
 export type Result<Answer> = { readonly answer: Answer } | { readonly refusal: DepositoError };
 
-/** The changes of many files that are one. */
-export interface Together extends Pick<Replication, "propose"> {
-  /** The nodes for the first file, again for each that is not larger than those before. */
-  chosen(blobId: BlobId, sizeBytes: number, choose: (first: BlobId) => ChosenNodes): ChosenNodes;
-}
+/** Puts the commands of one request's files into one log entry. */
+export type Together = Pick<Replication, "propose" | "proposeAll">;
 
 /** What all files of one request have in common. The read barrier was passed before. */
 export interface AskedOfMany extends Pick<Asked, "grant" | "hasLeft" | "whenLeft">, Pick<EditRequest, "onCopy"> {

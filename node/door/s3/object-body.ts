@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseSha256, type Sha256 } from "../../base/ids.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
+import type { Body } from "../../depot/file-requests.ts";
 import { type StatedDigest, statedDigests } from "../headers/repr-digest.ts";
 import {
   type ChecksumAlgorithm,
@@ -35,7 +36,7 @@ export interface ObjectBodyOptions {
   readonly payload: string;
   /** Undefined where nothing of the body itself is signed. */
   readonly signing: SigningKey | undefined;
-  readonly bytes: AsyncIterable<Uint8Array>;
+  readonly bytes: Body;
 }
 
 /** S3's own chunks around the bytes (`aws-chunked`). */
@@ -54,7 +55,7 @@ const framings: ReadonlyMap<string, Framing> = new Map([
  * The bytes of an upload, out of whatever wrapping the client chose. The last of them is handed on only when every signature, length and
  * checksum but `sha256` was found right: what reads to the end may go by that.
  */
-export class ObjectBody implements AsyncIterable<Uint8Array> {
+export class ObjectBody implements Body {
   readonly #options: ObjectBodyOptions;
   readonly #announced: Announced;
   readonly #md5 = startChecksum("md5");
@@ -91,6 +92,20 @@ export class ObjectBody implements AsyncIterable<Uint8Array> {
   get found(): Pick<FileAttributes, "s3Tag" | "checksum"> {
     if (this.#found === undefined) throw new Error("the body was not read to its end");
     return this.#found;
+  }
+
+  takeArrived(): Uint8Array | undefined {
+    const isPlain = this.#announced.framing === undefined && !isCalledFramed(this.#options);
+    const bytes = isPlain ? this.#options.bytes.takeArrived?.() : undefined;
+    if (bytes === undefined) return undefined;
+    this.#md5.update(bytes);
+    this.#checksum?.update(bytes);
+    try {
+      this.#found = this.#verified();
+    } catch (cause) {
+      throw cause instanceof S3Error ? cause.toDepot() : cause;
+    }
+    return bytes;
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, void> {

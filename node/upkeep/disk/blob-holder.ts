@@ -8,7 +8,6 @@ import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { BlobFacts } from "../../catalog/types.ts";
-import { SmallBlobBatcher } from "../../peers/small-blob-batcher.ts";
 import type { PeerClient } from "../../peers/types.ts";
 import type { ChunkBuffers } from "../../storage/blobs/chunk-buffers.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/holder.ts";
@@ -42,7 +41,6 @@ export interface BlobHolderOptions {
 /** What is pulled and has no more bytes than this is read, held in memory and stored together with others: a call each costs more. */
 const maxWholeBytes = 2 * 1024 * 1024;
 const maxWaitingBytes = 64 * 1024 * 1024;
-const maxTogetherBytes = 8 * 1024 * 1024;
 /** A node that is started again is back before. */
 const longestWaitMs = 60_000;
 const retryMs = 500;
@@ -53,7 +51,6 @@ export class BlobHolder implements OwnDisk {
   readonly #budget: SpaceBudget;
   /** Of small blobs that wait for the disk. */
   #waitingBytes = 0;
-  readonly #single: SmallBlobBatcher;
   readonly #smallPulls: SmallPulls;
   readonly #awaited: AwaitedCopies;
   readonly #pulls = new Map<BlobId, Promise<Staged>>();
@@ -63,12 +60,6 @@ export class BlobHolder implements OwnDisk {
     this.#options = options;
     this.#budget = new SpaceBudget(options);
     this.#awaited = new AwaitedCopies(options.clock);
-    this.#single = new SmallBlobBatcher({
-      clock: options.clock,
-      maxBytes: maxTogetherBytes,
-      post: async (blobs) =>
-        (await this.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.staged)),
-    });
     this.#smallPulls = new SmallPulls({
       held: (facts) => this.#heldWhole(facts),
       read: (from, blobs) => options.peers.readBlobs(from, blobs, this.#closing.signal),
@@ -132,10 +123,6 @@ export class BlobHolder implements OwnDisk {
       reservation.release();
       this.#waitingBytes -= bytes;
     }
-  }
-
-  storeOne(blob: SmallBlob): Promise<Staged> {
-    return this.#single.store(blob);
   }
 
   /** The result must be iterated or returned from: until then it may hold a file open. */

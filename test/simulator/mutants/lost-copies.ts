@@ -28,8 +28,8 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["LastCopy"],
     edits: [
       {
-        file: "depot/deposit-order.ts",
-        from: "if (!(await isAtHand(this.#options, standing))) return undefined;",
+        file: "depot/commit-deposit.ts",
+        from: "if (!(await isAtHand(options, existing))) return undefined;",
         to: "",
       },
     ],

@@ -347,9 +347,9 @@ export const mutants: readonly Mutant[] = [
     foundBy: collected,
     edits: [
       {
-        file: "depot/deposit-order.ts",
-        from: "renews: this.#alikeNow(blob),\n    });",
-        to: "renews: this.#alikeNow(blob),\n    }).catch(async (error: unknown) => {\n      await discardCopies(this.#options, made);\n      throw error;\n    });",
+        file: "depot/commit-deposit.ts",
+        from: "for (const [at, each] of proposed.entries()) {",
+        to: "for (const [at, each] of proposed.entries()) {\n    if (results[at] instanceof DepositoError) await discardCopies(options, each.made);",
       },
     ],
   },

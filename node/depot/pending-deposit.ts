@@ -1,0 +1,175 @@
+import { DepositoError } from "../base/errors.ts";
+import { type BlobId, parseReplicaCount, type ReplicaCount, type Sha256 } from "../base/ids.ts";
+import { invariant } from "../base/invariant.ts";
+import { isDerivedType, mediaTypeOf } from "../base/media-type.ts";
+import { type FileAttributes, fileAttributes, withoutNeedless } from "../catalog/attributes.ts";
+import { rulesOf } from "../catalog/folders/lookup.ts";
+import { storingMembers } from "../catalog/members.ts";
+import { fileTag, refuseByFile } from "../catalog/preconditions.ts";
+import { refusalError } from "../catalog/refusal-error.ts";
+import { enoughCopies } from "../catalog/replica-count.ts";
+import { usualCount } from "../catalog/rules.ts";
+import { readFile, readLevel } from "../catalog/tables.ts";
+import type { CommandOf, FileRecord, Preconditions } from "../catalog/types.ts";
+import { tooLarge } from "./body-reader.ts";
+import { isUnconditional, type Sight } from "./change.ts";
+import { type ChosenNodes, chooseNodesFor, requireReserve, requireTakers } from "./choose-nodes.ts";
+import type { CopyPlan } from "./copies.ts";
+import type { DepositRequest } from "./file-requests.ts";
+import { planForUpload } from "./linked-copies.ts";
+import type { DepotOptions } from "./options.ts";
+import { foreseeQuota } from "./quota.ts";
+import { parseCount } from "./replica-count.ts";
+
+/** A deposit's request without its body. */
+export type DepositHead = Omit<DepositRequest, "body" | "bodyAwaited" | "wantBody" | "declaredSha256">;
+
+/** What a command says about the bytes. */
+type BytesFields = Pick<CommandOf<"deposit">, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">;
+
+const any = { type: "any" } as const;
+
+/** One attempt of a deposit: what the coordinator decides by its own catalog. It does no I/O, and the log checks all of it again. */
+export class PendingDeposit {
+  readonly request: DepositHead;
+  readonly sight: Sight;
+  /** The file that had the name when the attempt began. */
+  readonly existing: FileRecord | undefined;
+  /** The replica count that was requested, if any. */
+  readonly count: ReplicaCount | undefined;
+  readonly #options: DepotOptions;
+  /** The type by name and bytes, once these were read. */
+  #detectedType: string | undefined;
+  /** Cached, because a checksum of the passing bytes can be read only once. */
+  #attributes: FileAttributes | undefined;
+
+  /** Admits the deposit. @throws {DepositoError} what the log would refuse it with, so that no bytes are sent in vain */
+  constructor(options: DepotOptions, request: DepositHead, sight: Sight) {
+    const { replication, limits } = options;
+    const { grant, name, terms, declaredBytes: sizeBytes = 0, completes } = request;
+    this.#options = options;
+    this.request = request;
+    this.sight = sight;
+    this.count = parseCount(terms.replicas, replication.members());
+    if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
+    const level = readLevel(replication.catalog);
+    // The log would not take them, and another node that keeps the parts of an upload would drop them.
+    if (terms.attributes !== undefined && fileAttributes.levelOf(withoutNeedless(terms.attributes, level)) > level)
+      throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
+    this.existing = this.current();
+    const refusal =
+      refuseByFile(request.preconditions, this.existing, level) ??
+      foreseeQuota(options, grant, { name, sizeBytes, completes });
+    if (refusal?.type === "refused") throw refusalError(refusal);
+  }
+
+  /** The file that has the name now. */
+  current(): FileRecord | undefined {
+    return readFile(this.#options.replication.catalog, this.request.grant.clientId, this.request.name);
+  }
+
+  /** Whether the existing file has these bytes. */
+  isIdentical(sha256: Sha256, sizeBytes: number | undefined): boolean {
+    const blob = this.existing?.blob;
+    return blob?.sha256 === sha256 && (sizeBytes ?? blob.sizeBytes) === blob.sizeBytes;
+  }
+
+  /** How many copies to make of a deposit over `file`. */
+  copyCount(file: FileRecord | undefined): number {
+    const { replication, defaultReplicas } = this.#options;
+    const { grant, name } = this.request;
+    const wanted =
+      this.count ?? usualCount(rulesOf(replication.catalog, { clientId: grant.clientId, name }), file, defaultReplicas);
+    // The file's count may be from a time with more nodes. It stays, but there cannot be more copies than nodes.
+    return Math.min(wanted, storingMembers(replication.members()).length);
+  }
+
+  /**
+   * Chooses the nodes for the bytes: the batch's `shared` ones, if enough of them have room.
+   * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`
+   */
+  plan(blobId: BlobId, sizeBytes: number, shared?: ChosenNodes): CopyPlan {
+    const { grant, whenLeft, hasSent } = this.request;
+    const count = this.copyCount(this.existing);
+    const enough = enoughCopies(count, this.#options.replication.members());
+    const chosen =
+      shared !== undefined && shared.takers.length >= count
+        ? shared
+        : chooseNodesFor(this.#options, grant, blobId, sizeBytes);
+    const mostBytes = requireReserve(chosen, count);
+    requireTakers(chosen, enough, sizeBytes);
+    const { takers, ranking, lives } = chosen;
+    const plan = {
+      clientId: grant.clientId,
+      whenLeft,
+      hasSent,
+      blobId,
+      takers,
+      ranking,
+      lives,
+      count,
+      enough,
+      mostBytes,
+    };
+    return planForUpload(this.#options, plan, this.request);
+  }
+
+  /** Notes what the body turned out to be; undefined where the request names a type. */
+  detectType(isText: boolean | undefined): void {
+    this.#detectedType = isText === undefined ? undefined : mediaTypeOf(this.request.name, isText);
+  }
+
+  /** Whether the type depends on more of the existing file than a precondition can check: then the read barrier comes first. */
+  get needsBarrier(): boolean {
+    return !this.sight.isCertain && this.existing !== undefined && this.#detectedType !== undefined && !this.#keepsType;
+  }
+
+  command(bytes: BytesFields): CommandOf<"deposit"> {
+    const { grant, name, terms, found, isNewVersion, completes, sparesFormer, isRevert } = this.request;
+    const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
+    invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
+    const contentType = terms.contentType ?? this.#typeToSet();
+    this.#attributes ??= found === undefined ? terms.attributes : { ...terms.attributes, ...found() };
+    return {
+      type: "deposit",
+      clientId: grant.clientId,
+      name,
+      replicas: this.count,
+      defaultReplicas,
+      contentType,
+      attributes: this.#attributes,
+      preconditions: this.#preconditions(contentType),
+      at: this.#options.clock.wallMs(),
+      isNewVersion,
+      completes,
+      sparesFormer,
+      isRevert,
+      ...bytes,
+    };
+  }
+
+  /** Whether the command can leave the type out, and make sure by a precondition that the existing file is still there. */
+  get #keepsType(): boolean {
+    const isGuarded = !this.sight.isCertain && isUnconditional(this.request.preconditions);
+    return isGuarded && this.#detectedType === this.existing?.contentType;
+  }
+
+  /** The detected type replaces a detected one, never one that a client chose. Undefined: the file keeps its type. */
+  #typeToSet(): string | undefined {
+    if (this.#detectedType === undefined || this.#keepsType) return undefined;
+    const type = this.current()?.contentType;
+    return type === undefined || isDerivedType(this.request.name, type) ? this.#detectedType : undefined;
+  }
+
+  /**
+   * A file keeps its type and count where a deposit names none, so the command depends on what was read here. Unless that was
+   * read behind the barrier, preconditions make the log refuse the command if the read was stale.
+   */
+  #preconditions(contentType: string | undefined): Preconditions {
+    const { existing, request } = this;
+    if (this.sight.isCertain || !isUnconditional(request.preconditions)) return request.preconditions;
+    if (existing === undefined) return { ifMatch: undefined, ifNoneMatch: any };
+    const sameBytes = { type: "tags", tags: [fileTag(existing.blob.sha256)] } as const;
+    return { ifMatch: contentType === undefined ? sameBytes : any, ifNoneMatch: undefined };
+  }
+}
