@@ -19,6 +19,7 @@ import {
   isLinked,
   ownFile,
   type Spot,
+  type VerifiedBlock,
 } from "./format.ts";
 import { linkedContent } from "./linked-reader.ts";
 
@@ -50,6 +51,8 @@ export class VerifyingReader implements BlobReader {
   readonly #content: BlobContent;
   /** Called once, when it is closed. */
   readonly #onClose: (reader: VerifyingReader) => void;
+  /** Called for each block that matches, before its chunk is handed out. */
+  readonly #onBlock: ((block: VerifiedBlock) => void) | undefined;
   readonly #checksums: BlockChecksums;
   /** The part of the CRC table at hand: from block `#crcsFrom` on. */
   #crcs: Buffer = noCrcs;
@@ -59,10 +62,15 @@ export class VerifyingReader implements BlobReader {
   #begun = false;
   #closed = false;
 
-  constructor(content: BlobContent, onClose: (reader: VerifyingReader) => void) {
+  constructor(
+    content: BlobContent,
+    onClose: (reader: VerifyingReader) => void,
+    onBlock?: (block: VerifiedBlock) => void,
+  ) {
     this.blob = content.header.blob;
     this.#content = content;
     this.#onClose = onClose;
+    this.#onBlock = onBlock;
     this.#checksums = new BlockChecksums(this.blob.blobId);
   }
 
@@ -153,8 +161,11 @@ export class VerifyingReader implements BlobReader {
     for (let at = 0; at < chunk.length; at += blockBytes) {
       const block = firstBlock + at / blockBytes;
       const expected = await this.#crcOf(block);
-      const actual = crc32(chunk.subarray(at, at + blockBytes), this.#checksums.seed(block));
-      if (actual !== expected) throw damaged(this.blob.blobId, `block ${block} does not match its checksum`);
+      const bytes = chunk.subarray(at, at + blockBytes);
+      const seed = this.#checksums.seed(block);
+      if (crc32(bytes, seed) !== expected)
+        throw damaged(this.blob.blobId, `block ${block} does not match its checksum`);
+      this.#onBlock?.({ bytes, seed, crc: expected });
     }
   }
 

@@ -253,6 +253,13 @@ export class BlockTable {
     }
   }
 
+  /** Like `add`, for a block of another blob. Where it is a whole block here too, its CRC is derived without reading it. */
+  addBlock({ bytes, seed, crc }: VerifiedBlock): void {
+    if (this.#filled > 0 || bytes.length !== blockBytes) return this.add(bytes);
+    this.#crc = (crc ^ effectOfSeed(seed ^ this.#crc)) >>> 0;
+    this.#endBlock();
+  }
+
   /** The table and its CRC; nothing may be added afterwards. */
   finish(): Checksums {
     if (this.#filled > 0) this.#endBlock();
@@ -278,6 +285,24 @@ export class BlockTable {
 }
 
 const crcsPerPage = 4096;
+
+/** Bytes whose CRC, started from `seed`, was found to be `crc`. */
+export interface VerifiedBlock {
+  readonly bytes: Uint8Array;
+  readonly seed: number;
+  readonly crc: number;
+}
+
+let effectsOfSeedBits: readonly number[] | undefined;
+
+/** A CRC is linear: flipping these bits of the seed flips the same bits in the CRC of a whole block, whatever its bytes are. */
+function effectOfSeed(flipped: number): number {
+  if (effectsOfSeedBits === undefined) {
+    const zeros = Buffer.alloc(blockBytes);
+    effectsOfSeedBits = Array.from({ length: 32 }, (_, bit) => crc32(zeros, 2 ** bit) ^ crc32(zeros, 0));
+  }
+  return effectsOfSeedBits.reduce((sum, effect, bit) => ((flipped >>> bit) & 1 ? sum ^ effect : sum), 0);
+}
 
 /** What an id takes as bytes. */
 export const idBytes = uuidSizeBytes;

@@ -10,7 +10,7 @@ import { type BlobFile, damaged } from "./blob-file.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
 import { isPlainFile, openFile, VerifyingReader } from "./blob-reader.ts";
 import type { ChunkBuffers } from "./chunk-buffers.ts";
-import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes } from "./format.ts";
+import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type VerifiedBlock } from "./format.ts";
 import { type Extent, encodeExtents, endName, extentName } from "./linked-format.ts";
 import type { Shelf } from "./shelf.ts";
 import { guardStage } from "./stage-errors.ts";
@@ -98,7 +98,7 @@ export class LinkedBlobWriter implements LinkingWriter {
         for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
           this.#check();
           await onChunk(chunk, linked === undefined);
-          await this.#add(chunk);
+          if (linked === undefined) await this.#add(chunk);
         }
       } finally {
         await reader.close();
@@ -157,7 +157,10 @@ export class LinkedBlobWriter implements LinkingWriter {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  /** Reads through the link, since a repair may put another file in the part's place at any time. Undefined: it must be copied. */
+  /**
+   * A reader that adds each block that it verifies to this blob; undefined where the part must be copied. It reads through the
+   * link, since a repair may put another file in the part's place at any time.
+   */
   async #linkPart({ blobId, sizeBytes }: BlobFacts): Promise<BlobReader | undefined> {
     const file = this.#options.fileOf(blobId);
     const path = await this.#linkFile(file.path, headerBytes);
@@ -165,7 +168,11 @@ export class LinkedBlobWriter implements LinkingWriter {
     const link = { ...file, path };
     if (!(await isPlainFile(link))) throw damaged(blobId, "its header is not that of a plain file");
     await this.#cover(headerBytes, sizeBytes);
-    return new VerifyingReader(await openFile(link), () => undefined);
+    const onBlock = (block: VerifiedBlock) => {
+      this.#table.addBlock(block);
+      this.#sizeBytes += block.bytes.length;
+    };
+    return new VerifyingReader(await openFile(link), () => undefined, onBlock);
   }
 
   /** The path of the link. Undefined where there is no such file, or the file system refuses: copying finds out what is wrong. */

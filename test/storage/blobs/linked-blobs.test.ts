@@ -79,6 +79,13 @@ onEachDisk((newPlace) => {
     assert.deepEqual(listed, { ...facts, staged: listed?.staged });
   });
 
+  test("Linked blob: parts that begin at the edge of a block get the same CRCs as if their bytes were written", async () => {
+    await using opened = await open();
+    const { store } = opened.harness;
+    const { facts, bytes } = await linkAlone(store, [5 * 65_536, 17 * 65_536 + 1, 6 * 65_536 - 1, 5 * 65_536 + 7]);
+    assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+  });
+
   test("Linked blob: it counts with its plain bytes, also after a start, and collecting it leaves nothing", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
