@@ -261,8 +261,11 @@ export class LinkedBlobWriter implements LinkingWriter {
     if (this.#copy !== undefined) disk.close(this.#copy.fd);
     this.#copy = undefined;
     try {
-      await this.#releaseFolder();
-      if (this.#failure !== undefined) await failStop.guard("removing a stage", () => disk.unlink(stagePath));
+      const released = this.#releaseFolder();
+      // A commit must not wait behind the removal of other folders.
+      if (this.#failure === undefined) return;
+      await released;
+      await failStop.guard("removing a stage", () => disk.unlink(stagePath));
     } finally {
       onEnd(this);
     }
