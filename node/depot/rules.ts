@@ -1,5 +1,6 @@
 import { bucketOf } from "../catalog/folders/folder.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../catalog/folders/lookup.ts";
+import { storingMembers } from "../catalog/members.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { changedRules, type FolderRules, markOfRules, type Rules, type RulesChange } from "../catalog/rules.ts";
 import type { FileRecord } from "../catalog/types.ts";
@@ -26,6 +27,8 @@ export interface RuleVerbs {
   replace(grant: Grant, bucket: string, change: BucketRulesChange, asked?: AskedSetting): Promise<void>;
   /** What holds for a file, by what this node has applied. */
   of(file: Pick<FileRecord, "clientId" | "name">): Rules;
+  /** The replica count that those rules set, as far as there are nodes for it. */
+  replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
 }
 
 export function ruleVerbs(options: FolderOptions): RuleVerbs {
@@ -41,6 +44,10 @@ export function ruleVerbs(options: FolderOptions): RuleVerbs {
     },
     replace: (grant, bucket, change, asked = {}) => replaceRules(options, grant, bucket, change, asked),
     of: (file) => rulesOf(options.replication.catalog, file),
+    replicasOf(file) {
+      const { replicas } = rulesOf(options.replication.catalog, file);
+      return replicas && Math.min(replicas, storingMembers(options.replication.members()).length);
+    },
   };
 }
 

@@ -151,6 +151,13 @@ for (const replicas of [1, 3])
     await assertStored(upload.key, first + last, replicas);
   });
 
+test("S3 parts: an object whose count comes from its folder's rule is linked", async () => {
+  await cluster.node(0).depot.rules.set(cluster.grant, "films/valuable/", { replicas: 3 });
+  await (await Upload.begin("valuable/film", [first, last])).complete();
+  assert.equal(didSendBytes(), false);
+  await assertStored("valuable/film", first + last, 3);
+});
+
 function checksumOf(algorithm: ChecksumAlgorithm, text: string): string {
   const running = startChecksum(algorithm);
   running.update(Buffer.from(text));

@@ -9,7 +9,7 @@ import type { Grant } from "../../../depot/grant.ts";
 import type { Asked, DepositRequest, Depot } from "../../../depot/types.ts";
 import type { ChecksumAlgorithm } from "../checksums.ts";
 import { S3Error } from "../errors.ts";
-import { askedBy, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { askedBy, fileNameOf, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
 
 /**
  * An upload in parts is made of files that no list shows, so it is at every node, as safe as any file, and seen by the next request:
@@ -64,14 +64,16 @@ export async function writeUpload(uploads: ClientUploads, id: string, upload: Up
     declaredBytes: bytes.length,
     // A count that cannot be is refused before the bytes are sent.
     terms: {
-      replicas: replicasWhileUnfinished(upload),
+      replicas: replicasWhileUnfinished(uploads, upload),
       attributes: intendedFor(nameIn(upload)),
     },
   });
 }
 
 /** That of the object, so that each of its holders has the parts. One replica would be too few to go on with when its node dies. */
-function replicasWhileUnfinished({ replicas }: Upload): Upload["replicas"] {
+function replicasWhileUnfinished({ depot, asked }: ClientUploads, upload: Upload): Upload["replicas"] {
+  const replicas =
+    upload.replicas ?? depot.rules.replicasOf({ clientId: asked.grant.clientId, name: fileNameOf(upload) });
   return replicas === 1 ? undefined : replicas;
 }
 
@@ -158,7 +160,7 @@ export async function writePart(
   try {
     // The log refuses a part of an upload that has ended, which nothing would remove any more.
     const completes = completedUpload(at.id, []);
-    const terms = { replicas: replicasWhileUnfinished(at.upload) };
+    const terms = { replicas: replicasWhileUnfinished(uploads, at.upload) };
     return await depositHidden(uploads, partName(at.id, at.part), { ...request, terms, completes });
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw noSuchUpload(at.id);
