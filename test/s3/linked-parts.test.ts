@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
-import type { NodeId } from "../../node/base/ids.ts";
+import type { NodeId, ReplicaCount } from "../../node/base/ids.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
 import { partName } from "../../node/catalog/unfinished-uploads.ts";
 import { type ChecksumAlgorithm, startChecksum } from "../../node/door/s3/checksums.ts";
@@ -152,7 +152,7 @@ for (const replicas of [1, 3])
   });
 
 test("S3 parts: an object whose count comes from its folder's rule is linked", async () => {
-  await cluster.node(0).depot.rules.set(cluster.grant, "films/valuable/", { replicas: 3 });
+  await cluster.node(0).depot.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
   await (await Upload.begin("valuable/film", [first, last])).complete();
   assert.equal(didSendBytes(), false);
   await assertStored("valuable/film", first + last, 3);

@@ -1,6 +1,7 @@
 import type { FaultName } from "../faults/fault.ts";
 import type { OtherName } from "../plan.ts";
 import type { CheckName } from "../violation.ts";
+import { linkedBlobs } from "./linked-blobs.ts";
 import { lostCopies } from "./lost-copies.ts";
 import { storedModel } from "./stored-model.ts";
 
@@ -54,6 +55,7 @@ const collected: readonly CheckName[] = ["OnlySyncedReplicas"];
 export const mutants: readonly Mutant[] = [
   ...lostCopies,
   ...storedModel,
+  ...linkedBlobs,
   {
     name: "an entry of an older term is committed by counting (figure 8)",
     foundBy: ["CommitOwnTerm", ...undone],

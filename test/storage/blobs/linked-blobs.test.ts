@@ -226,6 +226,43 @@ test("Linked blob: closing the store removes one that is not committed", async (
   assert.deepEqual(await namesOf(disk, harness, whole), []);
 });
 
+test("Linked blob: its folder is durable before its file appears, and stays until the file's removal is durable", async (t) => {
+  const clock = new SelfWindingClock();
+  const disk = spyDisk(new SimulatedDisk({ clock, random: seeded(1) }).boot());
+  const harness = await blobHarness({ disk, dataDir: "/", segments: onlyFiles });
+  const parts = await storeParts(harness.store, [10, 10]);
+  disk.done.length = 0;
+  const { blobId } = (await link(harness.store, parts)).facts;
+  const file = harness.pathOf(blobId);
+  const reader = await harness.store.open(blobId);
+  // A folder that could not be listed is examined when its last reader leaves: here, while the removal is not synced yet.
+  t.mock.method(disk, "names", () => Promise.reject(systemError("EIO")), { times: 1 });
+  disk.before = async ({ operation }) => {
+    if (operation !== "sync-directory") return;
+    await reader.close();
+    await new Promise<void>((resolve) => clock.after(60_000, resolve));
+  };
+  await harness.store.remove([blobId]);
+  await harness.close();
+  const labels = new Map([
+    [dirname(file), "shard"],
+    [file, "file"],
+    [`${file}.links`, "folder"],
+  ]);
+  const steps = disk.done.filter((call) => isChange(call) && labels.has(call.path));
+  const all = steps.map(({ operation, path }) => `${operation} ${labels.get(path)}`);
+  assert.deepEqual(all.slice(all.indexOf("make-directory folder")), [
+    "make-directory folder",
+    "sync-directory folder",
+    "sync-directory shard",
+    "rename file",
+    "sync-directory shard",
+    "unlink file",
+    "sync-directory shard",
+    "remove-tree folder",
+  ]);
+});
+
 for (const ending of ["removed", "replaced"] as const)
   test(`Linked blob: after a power cut at any step until it is ${ending}, it is whole or gone, and no folder is left over`, async () => {
     for (let run = 0, isCut = true; isCut; run += 1) {
