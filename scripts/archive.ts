@@ -52,7 +52,8 @@ function addPackages(root: string, folder: string, processor: string): void {
   keepOnly(packages, (file) => {
     const path = relative(packages, file);
     if (path.startsWith("node-linux-")) return false;
-    if (path.endsWith(".node")) return path.includes(`linux-${processor}/`) && !/musl|\.abi/.test(path);
+    if (path.endsWith(".node"))
+      return new RegExp(`linux-${processor}(?:-gnu)?/`).test(path) && !/musl|\.abi/.test(path);
     return /\.(?:[cm]?js|json)$|(?:^|\/)(?:licen[cs]e|copying|notice)[^/]*$/i.test(path);
   });
   keepOnly(join(folder, "dist"), (file) => !file.endsWith(".d.ts"));

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import { crc32 } from "node:zlib";
+import { crc32 } from "../../base/crc32.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../catalog/attributes.ts";
 import { maxAttributeLength } from "../../catalog/limits.ts";

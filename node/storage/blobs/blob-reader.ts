@@ -1,5 +1,5 @@
-import { crc32 } from "node:zlib";
 import { sizeOfAll } from "../../base/chunks.ts";
+import { crc32 } from "../../base/crc32.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobReader, StoredBlob } from "../types.ts";

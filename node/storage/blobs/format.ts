@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { crc32 } from "../../base/crc32.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, type Sha256, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";

@@ -1,4 +1,4 @@
-import { crc32 } from "node:zlib";
+import { crc32 } from "../../base/crc32.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { passing } from "../../base/passing-bytes.ts";
 import { guardStage } from "../blobs/stage-errors.ts";
