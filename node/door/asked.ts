@@ -20,8 +20,10 @@ export function clientOf(response: Reply): Required<Pick<Asked, "hasLeft" | "whe
 }
 
 /** As they were sent: a date is made a tag of the present file before the request is carried out. */
-function conditionsOf({ headersDistinct }: Exchange["request"]): string {
-  return JSON.stringify(conditionFields.map((name) => headersDistinct[name]));
+function conditionsOf(request: Exchange["request"]): string {
+  // `headersDistinct` is built from all fields on first use, and most requests have no condition.
+  const sent = (name: string) => (request.headers[name] === undefined ? undefined : request.headersDistinct[name]);
+  return JSON.stringify(conditionFields.map(sent));
 }
 
 /** The terms that every change of a file has, by its request. @throws {DepositoError} `invalid-header` */
