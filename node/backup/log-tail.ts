@@ -1,6 +1,8 @@
 import { logIndex } from "../base/ids.ts";
 import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply.ts";
-import { keyAfter, keyText } from "../catalog/keys.ts";
+import { CommandIndex } from "../catalog/journal/command-index.ts";
+import { commandRing } from "../catalog/journal/ring.ts";
+import { everyCommandSlot, keyAfter, keyText } from "../catalog/keys.ts";
 import type { CatalogReader, Write } from "../catalog/types.ts";
 import type { Entry } from "../raft/types.ts";
 import type { LogStore } from "../storage/types.ts";
@@ -19,7 +21,7 @@ const readBytes = 1 << 20;
  * It has every acknowledged change that reached this node, and maybe changes whose clients got no answer.
  */
 export async function withLogTail(catalog: CatalogReader, log: LogStore): Promise<CatalogReader> {
-  const changed = new ChangedCatalog(catalog);
+  const changed = new ChangedCatalog(catalog, await catalog.range({ ...everyCommandSlot, limit: commandRing.slots }));
   let meta: CatalogMeta = readMeta(catalog);
   for (;;) {
     const entries: readonly Entry[] = await log.read(logIndex(meta.applied.index + 1), readBytes);
@@ -32,16 +34,21 @@ export async function withLogTail(catalog: CatalogReader, log: LogStore): Promis
 
 /** A catalog with further changes in memory: those that the log has and the catalog lacks. */
 class ChangedCatalog implements CatalogReader {
+  readonly commands = new CommandIndex();
   readonly #catalog: CatalogReader;
   readonly #changes = new Map<string, Write>();
   #sorted: readonly Write[] | undefined;
 
-  constructor(catalog: CatalogReader) {
+  constructor(catalog: CatalogReader, commands: readonly Row[]) {
     this.#catalog = catalog;
+    for (const { key, value } of commands) this.commands.written(key, value);
   }
 
   write(writes: readonly Write[]): void {
-    for (const write of writes) this.#changes.set(keyText(write.key), write);
+    for (const write of writes) {
+      this.#changes.set(keyText(write.key), write);
+      this.commands.written(write.key, write.value);
+    }
     this.#sorted = undefined;
   }
 

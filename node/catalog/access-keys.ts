@@ -12,9 +12,10 @@ import {
   fieldsOf,
   idOf,
   optionalOf,
-  sha256Bytes,
+  sha256Field,
   sha256Of,
   textOf,
+  uuidField,
   wholeOf,
 } from "./fields.ts";
 import { accessKeyKey, provingKeyKey } from "./keys.ts";
@@ -25,7 +26,6 @@ import { Remembered } from "./remembered.ts";
 import { sealedSecretOf } from "./row-codec.ts";
 import type { SecretMark } from "./secret-mark.ts";
 import type { CatalogView, WallMs } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 /** What a key may do with files, each also what those before it may. `add` is for new names only. */
 export const rights = ["read", "add", "write"] as const;
@@ -74,9 +74,9 @@ export function readProvingKey(view: CatalogView, clientId: ClientId, mark: Secr
 
 export function encodeAccessKey(key: AccessKey): Uint8Array {
   const { clientId, secretHash, label, can, folder, endsAt, createdAt, sealedSecret } = key;
-  const ids = [uuidToBytes(clientId), sha256Bytes(secretHash)];
+  const ids = [uuidField(clientId), sha256Field(secretHash)];
   const terms = [label, rights.indexOf(can), folder, endsAt, createdAt, sealedSecret];
-  return encodeFields([...ids, ...terms, ...extras.behind(key)]);
+  return encodeFields(extras.appendTo([...ids, ...terms], key));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
@@ -94,13 +94,13 @@ export function decodeAccessKey(keyId: KeyId, value: Uint8Array): AccessKey {
       endsAt: optionalOf(endsAt, wholeOf),
       createdAt: wholeOf(createdAt),
       sealedSecret: optionalOf(sealedSecret, sealedSecretOf),
-      ...extras.readBehind(all[8]),
+      ...extras.readBehind(all[8], {}),
     };
   });
 }
 
 export function encodeKeyId(keyId: KeyId): Uint8Array {
-  return encodeFields([uuidToBytes(keyId)]);
+  return encodeFields([uuidField(keyId)]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */

@@ -5,12 +5,21 @@
  * passing reason are decided anew.
  */
 import type { LogIndex } from "../base/ids.ts";
-import { type FileAttributes, recordAttributes, withAttributes } from "./attributes.ts";
+import { type FileAttributes, hasOnly, recordAttributes, withAttributes } from "./attributes.ts";
 import { batchAnswerFields } from "./batch-answers.ts";
-import { choiceOf, decodeFields, encodeFields, type Fields, fieldsOf, textOf, wholeOf } from "./fields.ts";
-import { answerKey } from "./keys.ts";
-import { fileFields, fileOf } from "./row-codec.ts";
-import type { CatalogView, DepositOutcome, FileRecord, Outcome, RefusalCode, Write } from "./types.ts";
+import {
+  choiceOf,
+  decodeFields,
+  encodeFields,
+  encodeFieldsBefore,
+  type Fields,
+  fieldsOf,
+  textOf,
+  wholeOf,
+} from "./fields.ts";
+import { findAnswer } from "./journal/answer-rows.ts";
+import { fileOf } from "./row-codec.ts";
+import type { CatalogView, DepositOutcome, FileRecord, Outcome, RefusalCode } from "./types.ts";
 
 /** The final answer to a command. */
 export type Answer = Extract<Outcome, { readonly type: "done" | "deposited" | "edited" }> | Refused;
@@ -27,17 +36,25 @@ export function isAnswer(outcome: Outcome): outcome is Answer | BatchAnswer {
   return outcome.type === "refused" ? finalRefusals.includes(outcome.code) : outcome.type !== "bytes-needed";
 }
 
-export function keepAnswer(index: LogIndex, answer: Answer | BatchAnswer): Write {
-  return keptAnswer(index, answer.type, answerFields(answer));
-}
-
-/** The same for a deposit whose file's fields are all told. */
-export function keepDeposited(index: LogIndex, how: DepositOutcome, file: Fields): Write {
-  return keptAnswer(index, "deposited", [depositOutcomes.indexOf(how), file]);
-}
-
-function keptAnswer(index: LogIndex, type: (typeof keptTypes)[number], fields: Fields): Write {
-  return { key: answerKey(index), value: encodeFields([index, keptTypes.indexOf(type), ...fields]) };
+/** `rowOf` is `encodeFile`, or gives the same in less time. */
+export function encodeAnswer(
+  index: LogIndex,
+  answer: Answer | BatchAnswer,
+  rowOf: (record: FileRecord) => Uint8Array,
+): Uint8Array {
+  const type = keptTypes.indexOf(answer.type);
+  switch (answer.type) {
+    case "done":
+      return encodeFields([index, type]);
+    case "deposited":
+      return encodeFieldsBefore([index, type, depositOutcomes.indexOf(answer.how)], rowOf(told(answer.record)));
+    case "edited":
+      return encodeFieldsBefore([index, type], rowOf(told(answer.record)));
+    case "refused":
+      return encodeFields([index, type, finalRefusals.indexOf(answer.code), answer.detail]);
+    case "batch":
+      return encodeFields([index, type, batchAnswerFields(answer.results)]);
+  }
 }
 
 /**
@@ -47,7 +64,8 @@ function keptAnswer(index: LogIndex, type: (typeof keptTypes)[number], fields: F
 const toldAttributes: readonly (keyof FileAttributes)[] = ["s3Tag", "checksum", ...recordAttributes];
 
 function told(record: FileRecord): FileRecord {
-  const { attributes = {} } = record;
+  const { attributes } = record;
+  if (attributes === undefined || hasOnly(attributes, toldAttributes)) return record;
   const told = Object.fromEntries(toldAttributes.map((name) => [name, attributes[name]]));
   return { ...record, attributes: withAttributes(undefined, told) };
 }
@@ -61,7 +79,7 @@ export function readAnswer(
   index: LogIndex,
   { clientId, name }: Pick<FileRecord, "clientId" | "name">,
 ): Answer | undefined {
-  const value = view.get(answerKey(index));
+  const value = findAnswer(view, index);
   if (value === undefined) return undefined;
   return decodeFields(value, "catalog-damaged", "an answer", ([at, type, ...fields]) =>
     wholeOf(at) === index
@@ -72,25 +90,10 @@ export function readAnswer(
 
 /** Whether the command at `index` was done, and has kept that answer. @throws {DepositoError} `catalog-damaged` */
 export function wasDone(view: CatalogView, index: LogIndex): boolean {
-  const value = view.get(answerKey(index));
+  const value = findAnswer(view, index);
   if (value === undefined) return false;
   const isDone = ([at, type]: Fields) => wholeOf(at) === index && choiceOf(type, keptTypes) === "done";
   return decodeFields(value, "catalog-damaged", "an answer", isDone);
-}
-
-function answerFields(answer: Answer | BatchAnswer): Fields {
-  switch (answer.type) {
-    case "done":
-      return [];
-    case "deposited":
-      return [depositOutcomes.indexOf(answer.how), fileFields(told(answer.record))];
-    case "edited":
-      return [fileFields(told(answer.record))];
-    case "refused":
-      return [finalRefusals.indexOf(answer.code), answer.detail];
-    case "batch":
-      return [batchAnswerFields(answer.results)];
-  }
 }
 
 function answerOf(type: Answer["type"], fields: Fields, recordOf: (value: unknown) => FileRecord): Answer {

@@ -15,11 +15,12 @@ import type { Configuration, Entry, LogPosition } from "../raft/types.ts";
 import { decideEncoded, decodeCommitted, type EncodedProposal } from "./decide-encoded.ts";
 import { DigestAccumulator } from "./digest.ts";
 import { Draft } from "./draft.ts";
+import { Journal } from "./journal/journal.ts";
 import { isFileKey, isMembersKey } from "./keys.ts";
 import { commandWindowEntries } from "./limits.ts";
 import { type CatalogMeta, metaWrite } from "./meta.ts";
 import type { ChangedRow } from "./overlay.ts";
-import { isRecentCommand, refuseExpired, rememberCommand } from "./recent-commands.ts";
+import { refuseExpired } from "./recent-commands.ts";
 import { readClient, readMembers } from "./tables.ts";
 import { addFileTotals, addNodeTotals, addToClient, formerAfter } from "./totals.ts";
 import type { CatalogView, ClientTotals, MemberRecord, Outcome, TaskRow, Write } from "./types.ts";
@@ -70,6 +71,7 @@ export function applyEntries(
 
 class Batch {
   readonly #draft: Draft;
+  readonly #journal: Journal;
   readonly #results: CommandResult[] = [];
   readonly #windowEntries: number;
   readonly #before: CatalogMeta;
@@ -80,6 +82,7 @@ class Batch {
   constructor(view: CatalogView, meta: CatalogMeta, windowEntries: number) {
     this.#windowEntries = windowEntries;
     this.#draft = new Draft(view);
+    this.#journal = new Journal(view, this.#draft, windowEntries);
     this.#before = meta;
     this.#applied = meta.applied;
     this.#configuration = meta.configuration;
@@ -95,7 +98,7 @@ class Batch {
     }
     if (kind === "command") {
       const proposal = decodeCommitted(index, data);
-      if (!isRecentCommand(this.#draft, proposal.id))
+      if (!this.#journal.has(proposal.id))
         this.#results.push({ index, id: proposal.id, outcome: this.#outcomeOf(index, proposal) });
     }
     this.#applied = { index, term };
@@ -103,6 +106,7 @@ class Batch {
 
   finish(): AppliedEntries {
     const draft = this.#draft;
+    this.#journal.flush();
     const { files, former, nodes, clients } = draft.counts;
     for (const [clientId, change] of clients) countClient(draft, clientId, change);
     const changes = draft.changes();
@@ -132,14 +136,18 @@ class Batch {
   #outcomeOf(index: LogIndex, proposal: EncodedProposal): Outcome {
     const expired = refuseExpired(proposal, index, this.#windowEntries);
     if (expired !== undefined) return expired;
-    const outcome = decideEncoded(this.#draft, { index, configuration: this.#configuration }, proposal.fields);
-    this.#draft.put(rememberCommand(this.#draft, { index, id: proposal.id }, this.#windowEntries));
+    const { outcome, answer } = decideEncoded(
+      this.#draft,
+      { index, configuration: this.#configuration },
+      proposal.fields,
+    );
+    this.#journal.add({ index, id: proposal.id }, answer);
     return outcome;
   }
 }
 
-function writeOf({ key, before, value }: ChangedRow): Write {
-  return before === undefined ? { key, value, isNew: true } : { key, value };
+function writeOf({ key, text, before, value }: ChangedRow & Write): Write {
+  return { key, text, value, isNew: before === undefined };
 }
 
 function countClient(draft: Draft, clientId: ClientId, change: ClientTotals): void {

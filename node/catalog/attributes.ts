@@ -110,8 +110,17 @@ export function withAttributes(
   changes: FileAttributes | undefined,
 ): FileAttributes | undefined {
   if (changes === undefined) return former;
-  const all = Object.entries({ ...former, ...changes }).filter(([, value]) => !isEmpty(value));
-  return all.length === 0 ? undefined : Object.fromEntries(all);
+  const all: Record<string, unknown> = former === undefined ? { ...changes } : { ...former, ...changes };
+  const names = Object.keys(all);
+  const kept = names.filter((name) => !isEmpty(all[name]));
+  if (kept.length === 0) return undefined;
+  return kept.length === names.length ? all : Object.fromEntries(kept.map((name) => [name, all[name]]));
+}
+
+/** Whether there are attributes, all of them among `names`, and none empty. */
+export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileAttributes)[]): boolean {
+  const own = Object.keys(attributes) as (keyof FileAttributes)[];
+  return own.length > 0 && own.every((name) => names.includes(name) && !isEmpty(attributes[name]));
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { LogIndex } from "../base/ids.ts";
 import { choiceOf, decodeFields, type Fields, fieldsOf, listOf, textOf } from "./fields.ts";
-import { answerKey } from "./keys.ts";
+import { findAnswer } from "./journal/answer-rows.ts";
 import { maxStoredNameLength } from "./names.ts";
 import type { BatchResult, CatalogView } from "./types.ts";
 
@@ -13,16 +13,18 @@ export type Effect = (typeof effects)[number];
  * say no more; the record is in the catalog, unless the file was changed since.
  */
 export function batchAnswerFields(results: readonly BatchResult[]): Fields {
-  return results.flatMap(({ name, outcome }) => {
+  const fields: unknown[] = [];
+  for (const { name, outcome } of results) {
     const effect = outcome.type === "deposited" ? outcome.how : outcome.type;
     const place = effects.findIndex((each) => each === effect);
-    return place === -1 ? [] : [name, place];
-  });
+    if (place !== -1) fields.push(name, place);
+  }
+  return fields;
 }
 
 /** By the names that the commands had; undefined if they were not kept. @throws {DepositoError} `catalog-damaged` */
 export function readBatchAnswer(view: CatalogView, index: LogIndex): ReadonlyMap<string, Effect> | undefined {
-  const value = view.get(answerKey(index));
+  const value = findAnswer(view, index);
   if (value === undefined) return undefined;
   return decodeFields(value, "catalog-damaged", "the answers to a batch", ([at, , ...rest]) => {
     if (at !== index) return undefined;

@@ -6,10 +6,9 @@
 
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { commandFields, commandOf, commandTypes } from "./command-layouts.ts";
-import { choiceOf, decodeFields, encodeFields, type Fields, idOf, logIndexOf } from "./fields.ts";
+import { choiceOf, decodeFields, encodeFields, type Fields, idOf, logIndexOf, uuidField } from "./fields.ts";
 import { maxProposalBytes } from "./limits.ts";
 import type { Command, Proposal } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 // Whether a node may be removed depends on which others take replicas: so a drain decides with. Behind another level not all can be read here.
 const changingTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(
@@ -59,7 +58,7 @@ export function checkedCommandBytes(command: Command, maxBytes: number): number 
 }
 
 function proposalFields({ id, basis, command }: Proposal): Fields {
-  return [uuidToBytes(id), basis, commandTypes.indexOf(command.type), ...commandFields(command)];
+  return [uuidField(id), basis, commandTypes.indexOf(command.type), ...commandFields(command)];
 }
 
 function requireDecodable(fields: Fields, bytes: Uint8Array, parse: (fields: Fields) => unknown): void {

@@ -12,10 +12,11 @@ import {
   malformed,
   markOf,
   replicaCountOf,
-  sha256Bytes,
+  sha256Field,
   sha256Of,
   stagedOf,
   textOf,
+  uuidField,
 } from "./fields.ts";
 import { bucketChangeField, bucketSettingsField } from "./folders/folder.ts";
 import { entryRefField } from "./history/entries.ts";
@@ -47,7 +48,6 @@ import { fileNameOf, sealedSecretOf } from "./row-codec.ts";
 import { changedKinds, rulesField } from "./rules.ts";
 import { provenBy } from "./secret-mark.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
@@ -63,14 +63,21 @@ const replicaCount = same(replicaCountOf);
 const at: Field<number> = { write: checkedAt, read: whole.read };
 const life = logIndex;
 const ranking = distinctNodes;
-const clientId: Field<ClientId> = { write: uuidToBytes, read: idOf };
-const blobId: Field<BlobId> = { write: uuidToBytes, read: idOf };
-const sha256: Field<Sha256> = { write: sha256Bytes, read: sha256Of };
+const clientId: Field<ClientId> = { write: uuidField, read: idOf };
+const blobId: Field<BlobId> = { write: uuidField, read: idOf };
+const sha256: Field<Sha256> = { write: sha256Field, read: sha256Of };
 const sealedSecret = same(sealedSecretOf);
 const label = text(maxLabelLength);
 const contentType = optional(text(maxContentTypeLength));
 const name: Field<FileName> = { ...same(fileNameOf), levelOf: levelOfName };
-const copy = rowOf<Copy>({ node, life, staged });
+/** Without a layout, whose stores by name are slow: each deposit has several. */
+const copy: Field<Copy> = {
+  write: (value) => [value.node, value.life, value.staged],
+  read(value) {
+    const fields = fieldsOf(value, 3);
+    return { node: node.read(fields[0]), life: life.read(fields[1]), staged: staged.read(fields[2]) };
+  },
+};
 const copies: Field<readonly Copy[]> = {
   ...many(copy),
   read: (value) => distinctOf(value, copy.read, (of) => of.node),
@@ -94,7 +101,7 @@ const reportTypes: readonly ReplicaReport["type"][] = ["made", "lost", "dropped"
 const report: Field<ReplicaReport> = {
   write: (value) => {
     const number = value.type === "made" ? value.staged : undefined;
-    return [reportTypes.indexOf(value.type), uuidToBytes(value.blobId), number];
+    return [reportTypes.indexOf(value.type), uuidField(value.blobId), number];
   },
   read: (value) => {
     const [tag, blob, number] = fieldsOf(value, 3);
@@ -357,11 +364,10 @@ function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<obj
   const behind = new OptionalFields<object>(extras);
   const levels = row.flatMap(({ key, levelOf }) => (levelOf === undefined ? [] : [{ key, levelOf }]));
   return {
-    write: (command: object): Fields => [...writeRow(row, command), ...behind.behind(command)],
+    write: (command: object): Fields => behind.appendTo(writeRow(row, command), command),
     read(list: Fields): object {
       const all = openFieldsOf(list, row.length);
-      const command = readRow(row, all, { type });
-      return Object.assign(command, behind.readBehind(all[row.length]));
+      return behind.readBehind(all[row.length], readRow(row, all, { type }));
     },
     levelOf: (command: object): number =>
       Math.max(level, behind.levelOf(command), ...levels.map(({ key, levelOf }) => levelOf(command[key]))),

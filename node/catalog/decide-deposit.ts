@@ -116,8 +116,10 @@ function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes,
     isSame && current !== undefined
       ? { isPublic: hasPublicAcl(draft, clientId, name, current) }
       : { retention: undefined, isHeld: undefined, isPublic: undefined };
+  const { replicas, hasUsualCount } = countOnArrival(arrival, current, deposit.defaultReplicas, members);
   const before: StandingTerms = {
-    ...countOnArrival(arrival, current, deposit.defaultReplicas, members),
+    replicas,
+    hasUsualCount,
     contentType: current?.contentType ?? defaultContentType,
     attributes: keepsAttributes ? withAttributes(current.attributes, ofVersion) : undefined,
   };
@@ -127,7 +129,7 @@ function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes,
   const record = arrive(
     draft,
     arrival,
-    { ...terms, blob: factsOf(deposit), holders },
+    { blob: factsOf(deposit), holders, ...terms },
     { requested: deposit.attributes },
   );
   discardCopies(draft, deposit, holders);

@@ -4,13 +4,13 @@
  */
 import type { LogIndex } from "../base/ids.ts";
 import { InvariantError, invariant } from "../base/invariant.ts";
-import { isAnswer, keepAnswer } from "./answers.ts";
+import { encodeAnswer, isAnswer } from "./answers.ts";
 import { commandOf, commandTypes, fileTypes } from "./command-layouts.ts";
 import { decide, type SingleCommand } from "./decide.ts";
 import type { Draft } from "./draft.ts";
 import { decodeFields, type Fields, idOf, listOf, logIndexOf } from "./fields.ts";
-import { decideFirst } from "./first-deposit.ts";
 import type { FileName } from "./names.ts";
+import { encodeFile } from "./row-codec.ts";
 import type { Command, DecisionContext, Outcome, Proposal } from "./types.ts";
 
 const batchType = commandTypes.indexOf("batch");
@@ -31,34 +31,40 @@ export function decodeCommitted(index: LogIndex, data: Uint8Array): EncodedPropo
   );
 }
 
-/** Decides it, and keeps the answer if it says so. */
-export function decideEncoded(draft: Draft, at: DecisionContext, [type, ...fields]: Fields): Outcome {
-  if (type === batchType) return decideBatch(draft, at, fields);
-  return decideOne(draft, at, commandTypes[type as number], fields);
+export interface Decision {
+  readonly outcome: Outcome;
+  /** Encoded, if the command keeps it for a repeated request. */
+  readonly answer: Uint8Array | undefined;
 }
 
-/** Each command on what the former ones have left. */
-function decideBatch(draft: Draft, at: DecisionContext, [commands, keepsAnswer]: Fields): Outcome {
+export function decideEncoded(draft: Draft, at: DecisionContext, fields: Fields): Decision {
+  const [type] = fields;
+  if (type === batchType) return decideBatch(draft, at, fields.slice(1));
+  return decideOne(draft, at, commandTypes[type as number], fields.slice(1));
+}
+
+/** Each command on what the former ones have left. An entry has one answer: the last that is kept. */
+function decideBatch(draft: Draft, at: DecisionContext, [commands, keepsAnswer]: Fields): Decision {
+  let answer: Uint8Array | undefined;
   const results = listOf(commands).map((command) => {
-    const [type, ...fields] = listOf(command);
-    const name = fields[nameAt] as FileName;
-    return { name, outcome: decideOne(draft, at, fileTypes[type as number], fields) };
+    const typed = listOf(command);
+    const fields = typed.slice(1);
+    const decision = decideOne(draft, at, fileTypes[typed[0] as number], fields);
+    answer = decision.answer ?? answer;
+    return { name: fields[nameAt] as FileName, outcome: decision.outcome };
   });
   const outcome: Outcome = { type: "batch", results };
-  if (keepsAnswer !== undefined) draft.put(keepAnswer(at.index, outcome));
-  return outcome;
+  return { outcome, answer: keepsAnswer === undefined ? answer : encodeAnswer(at.index, outcome, encodeFile) };
 }
 
-function decideOne(draft: Draft, at: DecisionContext, type: Command["type"] | undefined, fields: Fields): Outcome {
-  const { index } = at;
-  const first = type === "deposit" ? decideFirst(draft, index, fields) : undefined;
-  if (first !== undefined) return first;
+function decideOne(draft: Draft, at: DecisionContext, type: Command["type"] | undefined, fields: Fields): Decision {
+  const { index, configuration } = at;
   const command = checked(index, () => commandOf(type as Command["type"], fields)) as SingleCommand;
   const { written } = draft;
-  const outcome = decide(draft, { ...at, command });
+  const outcome = decide(draft, { index, configuration, command });
   invariant(outcome.type !== "refused" || draft.written === written, () => `entry ${index} is refused and writes`);
-  if ("keepsAnswer" in command && isAnswer(outcome)) draft.put(keepAnswer(index, outcome));
-  return outcome;
+  if (!("keepsAnswer" in command) || !isAnswer(outcome)) return { outcome, answer: undefined };
+  return { outcome, answer: encodeAnswer(index, outcome, (record) => draft.fileRow(record)) };
 }
 
 function checked<T>(index: LogIndex, read: () => T): T {

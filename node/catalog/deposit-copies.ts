@@ -42,7 +42,7 @@ export function placeCopies(
   replicas: ReplicaCount,
   members: readonly MemberRecord[],
 ): readonly Holder[] | Outcome {
-  const copies = usableCopies(deposit, members);
+  const copies = usableCopies(deposit.copies, members);
   const refusal = refuseByCopies(copies, members) ?? refuseTooFew(deposit, copies, replicas, members);
   if (refusal !== undefined) return refusal;
   const present = copies
@@ -54,9 +54,9 @@ export function placeCopies(
 /** Has the deposit's copies on other nodes than `holders` deleted now, and not with the next garbage collection. */
 export function discardCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
   const { clientId, name } = deposit;
-  for (const { node } of usableCopies(deposit, draft.group.members))
-    if (!holders.some((holder) => holder.node === node))
-      draft.putTask({ node, blob: factsOf(deposit), clientId, name, state: "doomed" });
+  const surplus = deposit.copies.filter(({ node }) => !holders.some((holder) => holder.node === node));
+  for (const { node } of usableCopies(surplus, draft.group.members))
+    draft.putTask({ node, blob: factsOf(deposit), clientId, name, state: "doomed" });
 }
 
 export function refuseByUpload(draft: Draft, { clientId, completes }: Deposit): Outcome | undefined {
@@ -104,10 +104,11 @@ function refuseTooFew(
  * Those on nodes that keep them: a leaving node gets no new row, and an earlier incarnation of one has nothing any more. A copy on a
  * node that began to be drained meanwhile is as good as any until others are made; it comes last.
  */
-function usableCopies(deposit: Deposit, members: readonly MemberRecord[]): readonly Copy[] {
+function usableCopies(copies: readonly Copy[], members: readonly MemberRecord[]): readonly Copy[] {
   const on = (state: MemberRecord["state"]) =>
-    deposit.copies.filter(({ node, life }) => memberInLife(members, node, life)?.state === state);
-  return [...on("member"), ...on("draining")];
+    copies.filter(({ node, life }) => memberInLife(members, node, life)?.state === state);
+  const staying = on("member");
+  return staying.length === copies.length ? staying : [...staying, ...on("draining")];
 }
 
 export function bringsBytes(deposit: Deposit): deposit is DepositWithBytes {
@@ -118,7 +119,7 @@ export function bringsBytes(deposit: Deposit): deposit is DepositWithBytes {
 export function renews(deposit: Deposit, { blob, replicas }: FileRecord, { members, level }: Group): boolean {
   if (!bringsBytes(deposit)) return false;
   if (deposit.renews === blob.blobId) return true;
-  const copies = usableCopies(deposit, members);
+  const copies = usableCopies(deposit.copies, members);
   const areEnough = copies.length >= enoughCopies(deposit.replicas ?? replicas, members);
   return holdsAt(level, "bytes that came are kept") && areEnough && refuseByCopies(copies, members) === undefined;
 }

@@ -36,7 +36,7 @@ import {
 } from "./row-codec.ts";
 import { encodeRules, type FolderRules } from "./rules.ts";
 import { secretMark } from "./secret-mark.ts";
-import { readClient, readFormerNull, readGroup, readTask } from "./tables.ts";
+import { readFormerNull, readGroup, readTask } from "./tables.ts";
 import { Counts } from "./totals.ts";
 import type {
   ClientRecord,
@@ -50,12 +50,6 @@ import type {
   TaskRow,
   WallMs,
 } from "./types.ts";
-import { uuidText } from "./uuid-bytes.ts";
-
-interface Depositor {
-  readonly id: Buffer;
-  readonly client: ClientRecord;
-}
 
 /** The value of a row that says all by its key. */
 const nothing = encodeFields([]);
@@ -71,7 +65,7 @@ export class Draft extends Overlay {
   readonly counts = new Counts();
 
   #group: Group | undefined;
-  #depositor: Depositor | undefined;
+  #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
 
   /** As it is at this command. */
   get group(): Group {
@@ -79,12 +73,10 @@ export class Draft extends Overlay {
     return this.#group;
   }
 
-  /** The client of this id, as it is at this command. */
-  depositor(id: Buffer): Depositor | undefined {
-    if (this.#depositor?.id.equals(id) === true) return this.#depositor;
-    const client = readClient(this, uuidText(id) as ClientId);
-    this.#depositor = client && { id, client };
-    return this.#depositor;
+  /** `encodeFile`; the record that a command has just written is not encoded again for its answer. */
+  fileRow(record: FileRecord): Uint8Array {
+    if (this.#lastFile?.record !== record) this.#lastFile = { record, row: encodeFile(record) };
+    return this.#lastFile.row;
   }
 
   /** New tasks of nodes that are not done yet. */
@@ -93,13 +85,11 @@ export class Draft extends Overlay {
   }
 
   putClient(client: ClientRecord): void {
-    this.#depositor = undefined;
     this.write(clientKey(client.clientId), encodeClient(client));
   }
 
   /** The client must have no files left. */
   removeClient({ clientId }: ClientRecord, at: WallMs): void {
-    this.#depositor = undefined;
     this.write(clientKey(clientId), undefined);
     this.write(rulesKey(clientId), undefined);
     this.putPublications(clientId, []);
@@ -122,7 +112,6 @@ export class Draft extends Overlay {
   /** Those of all its folders. */
   putRules(client: ClientRecord, rules: readonly FolderRules[]): void {
     const hasRules = rules.length > 0 ? true : undefined;
-    this.#depositor = undefined;
     this.write(rulesKey(client.clientId), hasRules && encodeRules(rules));
     if (hasRules !== client.hasRules) this.putClient({ ...client, hasRules });
   }
@@ -169,7 +158,7 @@ export class Draft extends Overlay {
     const { clientId, name } = ownerOf(before, after);
     this.#changeFormerNull(before, after);
     if (before !== undefined && before.name !== name) this.write(fileKey(clientId, before.name), undefined);
-    this.write(fileKey(clientId, name), after === undefined ? undefined : encodeFile(after));
+    this.write(fileKey(clientId, name), after === undefined ? undefined : this.fileRow(after));
     this.#changeBlob(before, after);
     this.#changeEnding(before, after);
     if (before !== undefined) this.#orderDeletions(before, after);
@@ -270,11 +259,11 @@ function factsOf({ blob, clientId, name }: FileRecord): Pick<Replica, "blob" | "
   return { blob, clientId, name };
 }
 
-function replicaOf(record: FileRecord, holder: Holder): Replica {
-  const facts = { ...factsOf(record), node: holder.node };
+function replicaOf({ blob, clientId, name }: FileRecord, holder: Holder): Replica {
+  const { node } = holder;
   return holder.state === "present"
-    ? { ...facts, state: "present" }
-    : { ...facts, state: "missing", lane: holder.lane };
+    ? { blob, clientId, name, node, state: "present" }
+    : { blob, clientId, name, node, state: "missing", lane: holder.lane };
 }
 
 function haveSamePresent(one: FileRecord, other: FileRecord): boolean {

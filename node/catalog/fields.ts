@@ -4,7 +4,7 @@
  *
  * Reading is strict: every field goes through one of the `…Of` functions here, which throw `Malformed` on anything else.
  */
-import { isNativeAccelerationEnabled, Packr, Unpackr } from "msgpackr";
+import { isNativeAccelerationEnabled, Unpackr } from "msgpackr";
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
 import {
   type BlobId,
@@ -22,12 +22,13 @@ import {
   type Staged,
   staged,
 } from "../base/ids.ts";
+import { FieldWriter, HexBytes } from "./field-writer.ts";
 import { RowCursor } from "./row-cursor.ts";
 import type { Address } from "./types.ts";
 import { isUuidV4, uuidSizeBytes, uuidText } from "./uuid-bytes.ts";
 
 const sha256SizeBytes = 32;
-const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true });
+const writer = new FieldWriter();
 const unpackr = new Unpackr({ useRecords: false });
 const byteOrderMark = Buffer.from("\ufeff");
 
@@ -40,7 +41,17 @@ class Malformed extends Error {
 }
 
 export function encodeFields(fields: Fields): Uint8Array {
-  return packr.pack(fields);
+  return writer.encode(fields);
+}
+
+/** The same as `encodeFields([...fields, last])`, where `last` is encoded already. */
+export function encodeFieldsBefore(fields: Fields, last: Uint8Array): Uint8Array {
+  // Nil holds its place in the list, and takes one byte.
+  const head = encodeFields([...fields, null]);
+  const bytes = Buffer.allocUnsafe(head.length - 1 + last.length);
+  bytes.set(head);
+  bytes.set(last, head.length - 1);
+  return bytes;
 }
 
 /**
@@ -175,10 +186,24 @@ export function addressOf(host: unknown, port: unknown): Address {
 /** Parses every element, and refuses a list in which two have the same `key`. */
 export function distinctOf<T>(value: unknown, parse: (element: unknown) => T, key: (element: T) => string): T[] {
   const parsed = listOf(value).map(parse);
-  if (parsed.length > 1 && new Set(parsed.map(key)).size !== parsed.length) throw malformed("distinct elements", value);
+  if (!areDistinct(parsed, key)) throw malformed("distinct elements", value);
   return parsed;
 }
 
-export function sha256Bytes(digest: Sha256): Buffer {
-  return Buffer.from(digest, "hex");
+/** Most lists are of a few nodes, for which a Set costs more than comparing all pairs. */
+const maxComparedPairwise = 8;
+
+export function areDistinct<T>(all: readonly T[], key: (element: T) => string): boolean {
+  if (all.length > maxComparedPairwise) return new Set(all.map(key)).size === all.length;
+  for (let at = 1; at < all.length; at++)
+    for (let before = 0; before < at; before++) if (key(all[at] as T) === key(all[before] as T)) return false;
+  return true;
+}
+
+export function uuidField(uuid: string): HexBytes {
+  return new HexBytes(uuid);
+}
+
+export function sha256Field(digest: Sha256): HexBytes {
+  return new HexBytes(digest);
 }

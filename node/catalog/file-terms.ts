@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReplicaCount } from "../base/ids.ts";
 import { type FileAttributes, recordAttributes, withAttributes } from "./attributes.ts";
-import type { FileRecord } from "./types.ts";
+import type { FileRecord, Mutable } from "./types.ts";
 
 /**
  * What a client says of a file besides its name and its bytes, passed on whole from the doors to the row and back. What is new
@@ -43,9 +43,11 @@ export function countOf({ replicas, hasUsualCount }: StandingCount): StandingCou
 /** `standing` with what the terms of a command say; an empty attribute removes the former one. */
 export function withTerms(standing: StandingTerms, terms: FileTerms<ReplicaCount>): StandingTerms {
   const attributes = withAttributes(standing.attributes, terms.attributes);
-  return {
-    ...(terms.replicas === undefined ? countOf(standing) : { replicas: terms.replicas }),
+  const changed: Mutable<StandingTerms> = {
+    replicas: terms.replicas ?? standing.replicas,
     contentType: terms.contentType ?? standing.contentType,
-    ...(attributes === undefined ? {} : { attributes }),
   };
+  if (terms.replicas === undefined && standing.hasUsualCount === true) changed.hasUsualCount = true;
+  if (attributes !== undefined) changed.attributes = attributes;
+  return changed;
 }

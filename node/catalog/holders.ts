@@ -153,7 +153,7 @@ export function moveHolder(
 }
 
 export function presentNodes(holders: readonly Holder[]): readonly NodeId[] {
-  return holders.flatMap(({ node, state }) => (state === "present" ? node : []));
+  return holders.filter(({ state }) => state === "present").map(({ node }) => node);
 }
 
 export function countPresent(holders: readonly Holder[]): number {

@@ -22,8 +22,10 @@
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
  *   40 node:ASCII 00 blobId:16          facts of the blob, task        a replica that its node is to make or to delete
  *   44 blobId:16                        facts, file, present holders   a blob that a file has
- *   50 part of commandId:2              index, id, …                   recent commands whose ids share it
- *   58 index:4                          index, outcome                 an entry whose answer is kept, of those that share its last bits
+ *   50 part of commandId:2              index, id, …                   recent commands whose ids share it, up to level 3
+ *   52 slot:2                           index, id, …                   the commands of 64 recent entries (`journal/`)
+ *   58 index:4                          index, outcome                 a long answer, or one of level 3, by its entry's last bits
+ *   5A slot:2                           index, outcome, …              the answers of 16 recent entries
  *   F0                                  applied, digest, totals …      the catalog itself; last, and not in the digest
  *
  * Only `keys.ts` and `history/keys.ts` build keys or take them apart.
@@ -60,7 +62,9 @@ export const table = {
   task: 0x40,
   blob: 0x44,
   command: 0x50,
+  commandJournal: 0x52,
   answer: 0x58,
+  answerJournal: 0x5a,
   meta: 0xf0,
 };
 /** Where the two parts begin in the key of a file. */

@@ -1,24 +1,14 @@
-/** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. */
+/** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. Keys may be shared, and are never changed. */
 import { isUtf8 } from "node:buffer";
 import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../base/ids.ts";
-import {
-  asBuffer,
-  clientIdAt,
-  damagedKey,
-  fileNameAt,
-  type KeyRange,
-  prefixRange,
-  table,
-  textKey,
-  uuidKey,
-} from "./key-space.ts";
+import { asBuffer, damagedKey, fileNameAt, type KeyRange, prefixRange, table, textKey, uuidKey } from "./key-space.ts";
 import { commandWindowEntries } from "./limits.ts";
 import { type FileName, hiddenMark, parseStoredName } from "./names.ts";
 import type { PublicName } from "./publications.ts";
 import type { SecretMark } from "./secret-mark.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "./uuid-bytes.ts";
 
-/** The number of rows for the recent commands, some eight in each: few enough to stay in memory. */
+/** The number of rows for the recent commands up to level 3, some eight in each. */
 export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
@@ -30,8 +20,13 @@ export function lastReportKey(node: NodeId): Uint8Array {
   return Buffer.from(`${String.fromCharCode(table.lastReport)}${node}`, "latin1");
 }
 
+/** A command uses the keys of its client and its file several times. An overlay recognises the same array without a lookup. */
+let lastClient: { readonly clientId: ClientId; readonly key: Uint8Array } | undefined;
+let lastFile: { readonly clientId: ClientId; readonly name: FileName; readonly key: Uint8Array } | undefined;
+
 export function clientKey(clientId: ClientId): Uint8Array {
-  return uuidKey(table.client, clientId);
+  if (lastClient?.clientId !== clientId) lastClient = { clientId, key: uuidKey(table.client, clientId) };
+  return lastClient.key;
 }
 
 export function accessKeyKey(keyId: ClientId): Uint8Array {
@@ -59,16 +54,9 @@ export function publicNameKey(name: PublicName): Uint8Array {
 }
 
 export function fileKey(clientId: ClientId, name: FileName): Uint8Array {
-  return fileKeyOf(clientId, name);
-}
-
-/** The same, out of the 16 bytes of the client's id. */
-export function fileKeyIn(clientId: Buffer, name: FileName): Uint8Array {
-  const key = Buffer.allocUnsafe(fileNameAt + Buffer.byteLength(name));
-  key[0] = table.file;
-  key.set(clientId, clientIdAt);
-  key.write(name, fileNameAt);
-  return key;
+  if (lastFile?.name !== name || lastFile.clientId !== clientId)
+    lastFile = { clientId, name, key: fileKeyOf(clientId, name) };
+  return lastFile.key;
 }
 
 export function folderKey(clientId: ClientId, prefix: string): Uint8Array {
@@ -118,10 +106,23 @@ export function blobKeyIn(bytes: Buffer, at: number): Uint8Array {
 }
 
 export function commandKey(id: CommandId): Uint8Array {
+  return commandRowKey(Number.parseInt(id.slice(0, 4), 16) % commandRows);
+}
+
+export function commandRowKey(number: number): Uint8Array {
+  return ringKey(table.command, number);
+}
+
+export function ringKey(tableByte: number, slot: number): Uint8Array {
   const key = Buffer.allocUnsafe(3);
-  key[0] = table.command;
-  key.writeUInt16BE(Number.parseInt(id.slice(0, 4), 16) % commandRows, 1);
+  key[0] = tableByte;
+  key.writeUInt16BE(slot, 1);
   return key;
+}
+
+/** The slot of a row of `everyCommandSlot`; undefined for any other key. */
+export function commandSlotOf(key: Uint8Array): number | undefined {
+  return key[0] === table.commandJournal && key.length === 3 ? asBuffer(key).readUInt16BE(1) : undefined;
 }
 
 /** The key of an answer, which replaces the one that is one window older: so their number is bounded. */
@@ -145,8 +146,8 @@ export function isTaskKey(key: Uint8Array): boolean {
   return key[0] === table.task;
 }
 
-export function isCommandKey(key: Uint8Array): boolean {
-  return key[0] === table.command;
+export function isJournalKey(key: Uint8Array): boolean {
+  return key[0] === table.commandJournal || key[0] === table.answerJournal;
 }
 
 export function isMetaKey(key: Uint8Array): boolean {
@@ -261,8 +262,11 @@ export function everyFile(after: Uint8Array | undefined): KeyRange {
   return after === undefined ? whole : { ...whole, from: keyAfter(after) };
 }
 
-/** The rows of the recent commands. */
-export const everyCommand: KeyRange = prefixRange(Buffer.of(table.command));
+/** The rows of the recent commands from level 4 on. */
+export const everyCommandSlot: KeyRange = prefixRange(Buffer.of(table.commandJournal));
+
+/** The same at any level. */
+export const everyCommand: KeyRange = { from: Buffer.of(table.command), before: everyCommandSlot.before };
 
 /** Every row of the catalog, its meta row included. */
 export const everyRow: KeyRange = { from: Buffer.of(0x00), before: Buffer.of(0xff) };

@@ -22,7 +22,7 @@ export interface Field<T> {
   readonly write: (value: T) => unknown;
   readonly read: (value: unknown) => T;
   /** The lowest level of a group that allows the value; the first if left out. */
-  readonly levelOf?: (value: T) => number;
+  readonly levelOf?: ((value: T) => number) | undefined;
 }
 
 export type Layout<T> = { readonly [Name in keyof T]-?: Field<T[Name]> };
@@ -63,11 +63,17 @@ export function rowOf<T extends object>(fields: Layout<T>): Field<T> {
 
 export type Column = Field<unknown> & { readonly key: never };
 
+/** All of one shape, so that the loops below stay monomorphic. */
 export function columnsOf(fields: object): readonly Column[] {
-  return Object.entries<Field<unknown>>(fields as never).map(([key, field]) => ({ key: key as never, ...field }));
+  return Object.entries<Field<unknown>>(fields as never).map(([key, { write, read, levelOf }]) => ({
+    key: key as never,
+    write,
+    read,
+    levelOf,
+  }));
 }
 
-export function writeRow(row: readonly Column[], value: object): Fields {
+export function writeRow(row: readonly Column[], value: object): unknown[] {
   return row.map(({ key, write }) => write(value[key]));
 }
 

@@ -55,6 +55,8 @@ const levelOf = {
   "blobs may be linked": 4,
   /** Changes of files may carry a second, earlier time, by which locks and ages are judged. */
   "commands have an expiry time": 4,
+  /** Recent commands and their answers are stored in log order, many to a row (`journal/`). */
+  "recent commands are journalled": 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Rule = keyof typeof levelOf;
@@ -75,4 +77,8 @@ export function holdsAt(level: number, rule: Rule): boolean {
 
 export function hasStoredModel(level: number): boolean {
   return holdsAt(level, "folders and histories are stored");
+}
+
+export function hasJournal(level: number): boolean {
+  return holdsAt(level, "recent commands are journalled");
 }

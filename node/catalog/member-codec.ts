@@ -13,9 +13,9 @@ import {
   stagedOf,
   textOf,
   truthOf,
+  uuidField,
 } from "./fields.ts";
 import type { MemberFacts, MemberRecord, MemberRole, MemberState } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 const roles: readonly MemberRole[] = ["voter", "storage"];
 const states: readonly MemberState[] = ["member", "draining", "leaving", "lost"];
@@ -37,7 +37,7 @@ export function decodeMembers(value: Uint8Array): readonly MemberRecord[] {
 }
 
 export function memberFactsFields({ id, incarnation, role, zone, api, peer }: MemberFacts): Fields {
-  return [id, uuidToBytes(incarnation), roles.indexOf(role), zone, api.host, api.port, peer.host, peer.port];
+  return [id, uuidField(incarnation), roles.indexOf(role), zone, api.host, api.port, peer.host, peer.port];
 }
 
 export function memberFactsOf(value: unknown): MemberFacts {

@@ -11,13 +11,13 @@ import {
   fieldsOf,
   malformed,
   textOf,
+  uuidField,
   wholeOf,
 } from "./fields.ts";
 import { metaKey } from "./keys.ts";
 import { distinctNodes, type Field, logIndex, node, rowOf, same, whole } from "./layouts.ts";
 import { openFieldsOf } from "./optional-fields.ts";
 import type { CatalogTotals, CatalogView, FormerTotals, NodeTotals, Write } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 /** Of the rows that this build writes. The first release had none: its catalogs get this one at their first start (`first-format.ts`). */
 export const presentFormat = 2;
@@ -93,7 +93,7 @@ const ofNodes: Field<ReadonlyMap<NodeId, NodeTotals>> = {
 
 const rowLength = 6;
 const row = rowOf<Omit<CatalogMeta, "format">>({
-  clusterId: { write: uuidToBytes, read: clusterIdOf },
+  clusterId: { write: uuidField, read: clusterIdOf },
   clusterName: same((value) => textOf(value, 1024)),
   applied: rowOf<LogPosition>({ index: logIndex, term: same((value) => term(wholeOf(value))) }),
   configuration: rowOf<Configuration>({

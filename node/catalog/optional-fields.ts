@@ -20,52 +20,59 @@ interface OptionalField<T> {
   readonly read: (value: unknown) => T;
 }
 
+type NamedField<T> = OptionalField<unknown> & { readonly name: keyof T };
+
 export type Definitions<T> = { readonly [Name in keyof T]-?: OptionalField<Exclude<T[Name], undefined>> };
 
 /** The optional fields of one kind of row or command. */
 export class OptionalFields<T extends object> {
   readonly #definitions: Definitions<T>;
-  readonly #byNumber: readonly (readonly [name: keyof T, field: OptionalField<unknown>])[];
+  readonly #inOrder: readonly NamedField<T>[];
+  readonly #byNumber: ReadonlyMap<number, NamedField<T>>;
 
   constructor(definitions: Definitions<T>) {
     this.#definitions = definitions;
     const all = Object.entries(definitions) as [keyof T, OptionalField<unknown>][];
-    this.#byNumber = all.toSorted(([, one], [, other]) => one.number - other.number);
+    // All of one shape, whatever else their definitions have, so that the loops below stay monomorphic.
+    this.#inOrder = all
+      .map(([name, { number, level, write, read }]) => ({ name, number, level, write, read }))
+      .toSorted((one, other) => one.number - other.number);
+    this.#byNumber = new Map(this.#inOrder.map((field) => [field.number, field]));
   }
 
-  /** The encoded optional fields: one list, or nothing. */
-  behind(values: T): Fields {
+  /** Adds the encoded optional fields to `fields`, as one list, if there are any. Returns `fields`. */
+  appendTo(fields: unknown[], values: T): Fields {
     const list = this.list(values);
-    return list.length === 0 ? [] : [list];
+    if (list.length > 0) fields.push(list);
+    return fields;
   }
 
   /** The list alone, for a value that consists of optional fields only. */
   list(values: T): Fields {
     const list: unknown[] = [];
-    for (const [name, { number, write }] of this.#byNumber) {
+    for (const { name, number, write } of this.#inOrder) {
       const value = values[name];
       if (value !== undefined) list.push(number, write(value));
     }
     return list;
   }
 
-  /** Reads what `behind` wrote; undefined without a list. */
-  readBehind(list: unknown): T {
-    if (list === undefined) return {} as T;
+  /** Reads what `appendTo` added, which is undefined without a list, into `into`. */
+  readBehind<Into extends object>(list: unknown, into: Into): Into & T {
+    if (list === undefined) return into as Into & T;
     if (listOf(list).length === 0) throw malformed("optional fields", list);
-    return this.readList(list);
+    return this.readList(list, into) as Into & T;
   }
 
-  readList(value: unknown): T {
+  readList(value: unknown, into: object = {}): T {
     const list = listOf(value);
-    const values: Partial<Record<keyof T, unknown>> = {};
+    const values: Partial<Record<keyof T, unknown>> = into;
     let latest = 0;
     for (let at = 0; at < list.length; at += 2) {
       const number = wholeOf(list[at]);
-      const known = this.#byNumber.find(([, field]) => field.number === number);
+      const known = this.#byNumber.get(number);
       if (known === undefined || number <= latest) throw malformed("optional fields in their order", value);
-      const [name, { read }] = known;
-      values[name] = read(list[at + 1]);
+      values[known.name] = known.read(list[at + 1]);
       latest = number;
     }
     return values as T;
@@ -94,12 +101,12 @@ export class OptionalFields<T extends object> {
 
   /** The lowest level at which all of these may be written. */
   levelOf(values: T): number {
-    const levels = this.#byNumber.map(([name, { level }]) => {
+    let lowest = 1;
+    for (const { name, level } of this.#inOrder) {
       const value = values[name];
-      if (value === undefined) return 1;
-      return typeof level === "function" ? level(value) : level;
-    });
-    return Math.max(1, ...levels);
+      if (value !== undefined) lowest = Math.max(lowest, typeof level === "function" ? level(value) : level);
+    }
+    return lowest;
   }
 }
 

@@ -1,20 +1,26 @@
 import { keyText } from "./keys.ts";
 import type { CatalogView, Write } from "./types.ts";
 
-interface OverlaidRow {
+/** A changed row; at most one of `before` and `value` is undefined. */
+export interface ChangedRow {
   readonly key: Uint8Array;
   /** The value in the view below. */
   readonly before: Uint8Array | undefined;
-  value: Uint8Array | undefined;
+  readonly value: Uint8Array | undefined;
 }
 
-/** A changed row; at most one of `before` and `value` is undefined. */
-export type ChangedRow = Readonly<OverlaidRow>;
+interface OverlaidRow extends ChangedRow, Write {
+  key: Uint8Array;
+  readonly text: string;
+  value: Uint8Array | undefined;
+}
 
 /** Changes on top of a view that is left as it is; reads see them, and each row below is read at most once. */
 export class Overlay implements CatalogView {
   readonly #view: CatalogView;
   readonly #rows = new Map<string, OverlaidRow>();
+  /** The row that was used last in each table. */
+  readonly #latest = new Map<number | undefined, OverlaidRow>();
 
   /** How often a row was written. */
   written = 0;
@@ -24,32 +30,34 @@ export class Overlay implements CatalogView {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#row(key, keyText(key), false).value;
+    return this.#row(key, false).value;
   }
 
   /** Undefined removes the row. `isNew`: there can be none below, which saves a look. Returns the key as a map's key. */
   write(key: Uint8Array, value: Uint8Array | undefined, isNew = false): string {
-    const text = keyText(key);
+    const row = this.#row(key, isNew);
     this.written += 1;
-    this.#row(key, text, isNew).value = value;
-    return text;
-  }
-
-  put({ key, value }: Write): void {
-    this.write(key, value);
+    row.value = value;
+    return row.text;
   }
 
   /** Each row whose value differs now from the one below, once. */
-  changes(): readonly ChangedRow[] {
+  changes(): readonly (ChangedRow & Write)[] {
     return [...this.#rows.values()].filter(({ before, value }) => !sameValue(before, value));
   }
 
-  #row(key: Uint8Array, text: string, isNew: boolean): OverlaidRow {
-    const known = this.#rows.get(text);
-    if (known !== undefined) return known;
-    const before = isNew ? undefined : this.#view.get(key);
-    const row: OverlaidRow = { key, before, value: before };
-    this.#rows.set(text, row);
+  #row(key: Uint8Array, isNew: boolean): OverlaidRow {
+    const latest = this.#latest.get(key[0]);
+    if (latest?.key === key) return latest;
+    const text = keyText(key);
+    let row = this.#rows.get(text);
+    if (row === undefined) {
+      const before = isNew ? undefined : this.#view.get(key, text);
+      row = { key, text, before, value: before };
+      this.#rows.set(text, row);
+    }
+    row.key = key;
+    this.#latest.set(key[0], row);
     return row;
   }
 }

@@ -6,7 +6,7 @@
  */
 import type { Brand } from "../base/brand.ts";
 import type { ClientId } from "../base/ids.ts";
-import { decodeFields, encodeFields, fieldsOf, idOf, listOf, malformed, markOf, textOf } from "./fields.ts";
+import { decodeFields, encodeFields, fieldsOf, idOf, listOf, malformed, markOf, textOf, uuidField } from "./fields.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
 import { many, same } from "./layouts.ts";
 import { maxAttributeLength } from "./limits.ts";
@@ -21,7 +21,6 @@ import {
 } from "./optional-fields.ts";
 import { Remembered } from "./remembered.ts";
 import type { CatalogView } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 /** What everyone asks for: 3 to 63 characters, as in a bucket's name, which can be part of a host's. */
 export type PublicName = Brand<string, "PublicName">;
@@ -109,7 +108,7 @@ export function readPublicName(view: CatalogView, name: PublicName): PublicNameR
 }
 
 export function encodePublicName(clientId: ClientId, folder: string): Uint8Array {
-  return encodeFields([uuidToBytes(clientId), folder]);
+  return encodeFields([uuidField(clientId), folder]);
 }
 
 export function encodePublications(all: readonly Publication[]): Uint8Array {

@@ -1,21 +1,22 @@
-/**
- * The window of recent commands, by which a retry is recognised: a hash table of rows, with each command in the row of
- * its id's first bits.
- *
- *   index:u48  id:16   index:u48  id:16 …      newest first
- *
- * Answers are not kept here, because a door gets the outcome when it applies the command itself. A new command removes
- * those of its row that have left the window.
- */
-import { DepositoError } from "../base/errors.ts";
-import { type CommandId, type LogIndex, logIndex } from "../base/ids.ts";
-import { commandKey, commandRows, everyCommand } from "./keys.ts";
+/** The window of recent commands, by which a retry is recognised. `journal/` writes it. */
+import type { CommandId, LogIndex } from "../base/ids.ts";
+import {
+  checkedRow,
+  commandAt,
+  findInRow,
+  newerOf,
+  type RecentCommand,
+  recordBytes,
+  releasedRecordBytes,
+} from "./journal/command-rows.ts";
+import { commandRing } from "./journal/ring.ts";
+import { commandKey, commandRows, commandSlotOf, everyCommand } from "./keys.ts";
+import { hasJournal } from "./level.ts";
 import { refuse } from "./preconditions.ts";
-import type { CatalogReader, CatalogView, Outcome, Proposal, Write } from "./types.ts";
-import { uuidSizeBytes, uuidText, writeUuid } from "./uuid-bytes.ts";
-
-const indexBytes = 6;
-const commandBytes = indexBytes + uuidSizeBytes;
+import { findReleasedCommand } from "./released/recent-commands.ts";
+import { readLevel } from "./tables.ts";
+import type { CatalogReader, CatalogView, Outcome, Proposal } from "./types.ts";
+import { uuidSizeBytes } from "./uuid-bytes.ts";
 
 /** Whether the command was decided; false when it was not, or so long ago that it may be forgotten. */
 export function isRecentCommand(view: CatalogView, id: CommandId): boolean {
@@ -27,52 +28,44 @@ export function indexOfCommand(view: CatalogView, id: CommandId): LogIndex | und
   return commandLike(view, id, uuidSizeBytes)?.index;
 }
 
-/** The newest command whose id has the same first bytes: at least those that choose its row. */
+/** The newest command whose id has the same first bytes: 12 of them at least. */
 export function commandLike(view: CatalogView, id: CommandId, firstBytes: number): RecentCommand | undefined {
-  const row = rowOf(view, commandKey(id));
-  if (row === undefined) return undefined;
-  const wanted = Buffer.allocUnsafe(uuidSizeBytes);
-  writeUuid(wanted, 0, id);
-  const first = firstBytes < uuidSizeBytes ? wanted.subarray(0, firstBytes) : wanted;
-  for (let at = row.indexOf(first); at >= 0; at = row.indexOf(first, at + 1))
-    if (at % commandBytes === indexBytes)
-      return {
-        index: logIndex(row.readUIntBE(at - indexBytes, indexBytes)),
-        id: uuidText(row, at) as CommandId,
-      };
-  return undefined;
+  return hasJournal(readLevel(view)) ? findInJournal(view, id, firstBytes) : findReleasedCommand(view, id, firstBytes);
 }
 
-/** A command, and the entry that decided it. */
-export interface RecentCommand {
-  readonly index: LogIndex;
-  readonly id: CommandId;
+/** `commandLike` from level 4 on. */
+export function findInJournal(view: CatalogView, id: CommandId, firstBytes: number): RecentCommand | undefined {
+  if (view.commands !== undefined) return view.commands.find(id, firstBytes);
+  let found: RecentCommand | undefined;
+  for (let slot = 0; slot < commandRing.slots; slot++)
+    found = newerOf(found, findInRow(view.get(commandRing.keyOf(slot)), recordBytes, id, firstBytes));
+  return found;
+}
+
+/** Where another node's catalog has a command that was decided between `from` and `through`; fetches as few rows as it can. */
+export async function fetchIndexOfCommand(
+  level: number,
+  { id, from, through }: { readonly id: CommandId; readonly from: LogIndex; readonly through: LogIndex },
+  fetchRow: (key: Uint8Array) => Promise<Uint8Array | undefined>,
+): Promise<LogIndex | undefined> {
+  if (!hasJournal(level))
+    return findInRow(await fetchRow(commandKey(id)), releasedRecordBytes, id, uuidSizeBytes)?.index;
+  for (let block = commandRing.blockOf(through); block >= commandRing.blockOf(from); block--) {
+    const found = findInRow(await fetchRow(commandRing.keyOf(block)), recordBytes, id, uuidSizeBytes);
+    if (found !== undefined) return found.index;
+  }
+  return undefined;
 }
 
 /** The last command that was decided; undefined when there was none. */
 export async function newestCommand(catalog: CatalogReader): Promise<RecentCommand | undefined> {
-  const rows = await catalog.range({ ...everyCommand, limit: commandRows });
-  const newest = rows.map(({ value }) => {
-    const row = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-    return { index: logIndex(row.readUIntBE(0, indexBytes)), id: uuidText(row, indexBytes) as CommandId };
-  });
-  return newest.reduce<RecentCommand | undefined>(
-    (last, each) => (last === undefined || each.index > last.index ? each : last),
-    undefined,
-  );
-}
-
-/** Remembers the command at `index` for `windowEntries` at least. */
-export function rememberCommand(view: CatalogView, { index, id }: RecentCommand, windowEntries: number): Write {
-  const key = commandKey(id);
-  const former = rowOf(view, key);
-  const keptBytes = former === undefined ? 0 : endOfWindow(former, index - windowEntries);
-  // In its own buffer: it stays in memory for long, and must not keep a shared buffer alive.
-  const row = Buffer.allocUnsafeSlow(commandBytes + keptBytes);
-  row.writeUIntBE(index, 0, indexBytes);
-  writeUuid(row, indexBytes, id);
-  former?.copy(row, commandBytes, 0, keptBytes);
-  return { key, value: row };
+  let newest: RecentCommand | undefined;
+  for (const { key, value } of await catalog.range({ ...everyCommand, limit: commandRows })) {
+    const isJournal = commandSlotOf(key) !== undefined;
+    const row = checkedRow(value, isJournal ? recordBytes : releasedRecordBytes);
+    newest = newerOf(newest, commandAt(row, isJournal ? row.length - recordBytes : 0));
+  }
+  return newest;
 }
 
 /**
@@ -87,19 +80,4 @@ export function refuseExpired(
   const ageEntries = index - basis;
   if (ageEntries >= 1 && ageEntries <= windowEntries) return undefined;
   return refuse("expired", `entry ${index} is proposed on the basis of ${basis}: propose it anew`);
-}
-
-/** @throws {DepositoError} `catalog-damaged` */
-function rowOf(view: CatalogView, key: Uint8Array): Buffer | undefined {
-  const row = view.get(key);
-  if (row === undefined) return undefined;
-  if (row.byteLength % commandBytes !== 0)
-    throw new DepositoError("catalog-damaged", "a row of recent commands ends in the middle of one");
-  return Buffer.isBuffer(row) ? row : Buffer.from(row.buffer, row.byteOffset, row.byteLength);
-}
-
-/** Where the first command stands that was at `last` or before it. */
-function endOfWindow(row: Buffer, last: number): number {
-  for (let at = 0; at < row.length; at += commandBytes) if (row.readUIntBE(at, indexBytes) <= last) return at;
-  return row.length;
 }

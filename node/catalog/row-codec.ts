@@ -3,6 +3,7 @@ import { type BlobId, type ClientId, type NodeId, type Version, version } from "
 import { invariant } from "../base/invariant.ts";
 import { attributeFields, attributesOf } from "./attributes.ts";
 import {
+  areDistinct,
   choiceOf,
   decodeFields,
   distinctOf,
@@ -17,11 +18,12 @@ import {
   nodeIdOf,
   optionalOf,
   replicaCountOf,
-  sha256Bytes,
+  sha256Field,
   sha256Of,
   stagedOf,
   textOf,
   truthOf,
+  uuidField,
   wholeOf,
 } from "./fields.ts";
 import { presentNodes } from "./holders.ts";
@@ -47,7 +49,6 @@ import type {
   TaskState,
   WallMs,
 } from "./types.ts";
-import { uuidToBytes } from "./uuid-bytes.ts";
 
 /** A missing replica is written as its lane. 0 is a present one: in the first format these had rows here, too. */
 const taskMarks: readonly ("present" | "doomed" | ReplicaLane)[] = [
@@ -109,15 +110,15 @@ export function encodeClient(client: ClientRecord): Uint8Array {
   const { files, bytes, replicaBytes } = client;
   invariant(files >= 0 && bytes >= 0 && replicaBytes >= 0, () => `counters ${files}, ${bytes}, ${replicaBytes}`);
   const { secretHash, label, createdAt } = client;
-  const fields = [sha256Bytes(secretHash), label, files, bytes, replicaBytes, createdAt];
-  return encodeFields([...fields, ...clientTerms.behind(client)]);
+  const fields: unknown[] = [sha256Field(secretHash), label, files, bytes, replicaBytes, createdAt];
+  return encodeFields(clientTerms.appendTo(fields, client));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeClient(clientId: ClientId, value: Uint8Array): ClientRecord {
   return decodeFields(value, "catalog-damaged", `the client ${clientId}`, (fields) => {
     const [secretHash, label, files, bytes, replicaBytes, createdAt, terms] = openFieldsOf(fields, 6);
-    return {
+    return clientTerms.readBehind(terms, {
       clientId,
       secretHash: sha256Of(secretHash),
       label: optionalOf(label, (text) => textOf(text, maxLabelLength)),
@@ -125,8 +126,7 @@ export function decodeClient(clientId: ClientId, value: Uint8Array): ClientRecor
       bytes: wholeOf(bytes),
       replicaBytes: wholeOf(replicaBytes),
       createdAt: wholeOf(createdAt),
-      ...clientTerms.readBehind(terms),
-    };
+    });
   });
 }
 
@@ -146,25 +146,28 @@ export function decodeFile(clientId: ClientId, name: FileName, value: Uint8Array
 /** Everything of a file but its owner and name; holders as node, mark, staged or damaged, node, … */
 export function fileFields(record: FileRecord): Fields {
   const { blob, holders } = record;
-  invariant(new Set(holders.map(({ node }) => node)).size === holders.length, () => "two replicas on one node");
-  return [
-    uuidToBytes(blob.blobId),
+  invariant(
+    areDistinct(holders, ({ node }) => node),
+    () => "two replicas on one node",
+  );
+  const fields: unknown[] = [
+    uuidField(blob.blobId),
     blob.sizeBytes,
-    sha256Bytes(blob.sha256),
+    sha256Field(blob.sha256),
     record.contentType,
     record.replicas,
     record.version,
     record.createdAt,
     record.updatedAt,
-    holders.flatMap(holderFields),
-    ...fileExtras.behind(record),
+    holderFields(holders),
   ];
+  return fileExtras.appendTo(fields, record);
 }
 
 export function fileOf(clientId: ClientId, name: FileName, value: unknown): FileRecord {
   const fields = openFieldsOf(value, 9);
   const [blobId, sizeBytes, sha256, contentType, replicas, at, createdAt, updatedAt, holders, extras] = fields;
-  return {
+  return fileExtras.readBehind(extras, {
     clientId,
     name,
     blob: { blobId: idOf(blobId), sizeBytes: wholeOf(sizeBytes), sha256: sha256Of(sha256) },
@@ -174,8 +177,7 @@ export function fileOf(clientId: ClientId, name: FileName, value: unknown): File
     createdAt: wholeOf(createdAt),
     updatedAt: wholeOf(updatedAt),
     holders: holdersOf(holders),
-    ...fileExtras.readBehind(extras),
-  };
+  });
 }
 
 /** A file name among other fields; `malformed` when it is none. */
@@ -221,7 +223,7 @@ export function decodeLastReport(node: NodeId, value: Uint8Array): LastReport {
 
 /** The row of a file's blob, which has facts of the file's row, found by the blob's id. */
 export function encodeBlob({ blob, clientId, name, holders }: FileRecord): Uint8Array {
-  return encodeFields([blob.sizeBytes, sha256Bytes(blob.sha256), uuidToBytes(clientId), name, presentNodes(holders)]);
+  return encodeFields([blob.sizeBytes, sha256Field(blob.sha256), uuidField(clientId), name, presentNodes(holders)]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
@@ -249,8 +251,8 @@ export function encodeTask(row: TaskRow): Uint8Array {
   const { blob, clientId, name } = row;
   return encodeFields([
     blob.sizeBytes,
-    sha256Bytes(blob.sha256),
-    uuidToBytes(clientId),
+    sha256Field(blob.sha256),
+    uuidField(clientId),
     name,
     taskMarks.indexOf(row.state === "missing" ? row.lane : row.state),
   ]);
@@ -286,10 +288,14 @@ export function isPresentMark(mark: number): boolean {
   return mark <= holderMarks.indexOf("yielding");
 }
 
-function holderFields(holder: Holder): Fields {
-  const { node } = holder;
-  if (holder.state === "missing") return [node, holderMarks.indexOf(holder.lane), holder.damaged];
-  return [node, holderMarks.indexOf(holder.yielding ? "yielding" : "present"), holder.staged];
+function holderFields(holders: readonly Holder[]): Fields {
+  const fields: unknown[] = [];
+  for (const holder of holders) {
+    const { node } = holder;
+    if (holder.state === "missing") fields.push(node, holderMarks.indexOf(holder.lane), holder.damaged);
+    else fields.push(node, holderMarks.indexOf(holder.yielding ? "yielding" : "present"), holder.staged);
+  }
+  return fields;
 }
 
 export function holdersOf(value: unknown): readonly Holder[] {

@@ -1,5 +1,6 @@
 import type { Brand } from "../base/brand.ts";
 import type { Sha256 } from "../base/ids.ts";
+import { HexBytes } from "./field-writer.ts";
 import { malformed } from "./fields.ts";
 
 /** The first 8 bytes of a secret's hash, in hexadecimal: enough to distinguish the secrets of one client. */
@@ -14,7 +15,7 @@ export function secretMark(secretHash: Sha256): SecretMark {
 /** The mark among the optional fields of a command. */
 export const provenBy = {
   level: 1,
-  write: (mark: SecretMark) => Buffer.from(mark, "hex"),
+  write: (mark: SecretMark) => new HexBytes(mark),
   read: (value: unknown): SecretMark => {
     if (!Buffer.isBuffer(value) || value.length !== markBytes) throw malformed("the mark of a secret", value);
     return value.toString("hex") as SecretMark;

@@ -5,6 +5,7 @@ import type {
   FileRecord,
   FileTotals,
   FormerTotals,
+  Mutable,
   NodeTotals,
   Replica,
 } from "./types.ts";
@@ -22,26 +23,22 @@ export const noFileTotals: FileTotals = {
   none: 0,
   surplus: 0,
 };
-const fileTotals = Object.keys(noFileTotals) as readonly (keyof FileTotals)[];
 export const noClientTotals: ClientTotals = { files: 0, bytes: 0, replicaBytes: 0 };
 const none: FormerTotals = { files: 0, bytes: 0 };
 export const noNodeTotals: NodeTotals = { present: 0, missing: 0, doomed: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
-type Sums<T> = { -readonly [Name in keyof T]: T[Name] };
-
 /** Changes of the catalog's totals and of the clients' counters, which may be negative. */
 export class Counts {
-  readonly files: Sums<FileTotals> = { ...noFileTotals };
+  files: FileTotals = noFileTotals;
   former: FormerTotals = none;
-  readonly nodes = new Map<NodeId, Sums<NodeTotals>>();
+  readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
   readonly clients = new Map<ClientId, ClientTotals>();
 
   countFile(record: FileRecord | undefined, sign: 1 | -1): void {
     if (record === undefined) return;
     const { clientId } = record;
-    const change = totalsOf(record);
-    for (const name of fileTotals) this.files[name] += sign * change[name];
+    this.files = addFileTotals(this.files, totalsOf(record), sign);
     if (record.ended !== undefined)
       this.former = addFormer(this.former, { files: 1, bytes: record.blob.sizeBytes }, sign);
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
@@ -56,25 +53,7 @@ export class Counts {
     if (state === "missing") sums.missingBytes += sign * blob.sizeBytes;
   }
 
-  /** A new file with all its replicas. */
-  countWhole(
-    file: Pick<FileRecord, "clientId" | "replicas"> & { readonly sizeBytes: number; readonly nodes: readonly NodeId[] },
-  ): void {
-    const { clientId, replicas, sizeBytes: bytes, nodes } = file;
-    this.files.files += 1;
-    this.files.bytes += bytes;
-    this.files.wanted += replicas;
-    this.files.present += replicas;
-    const change = { files: 1, bytes, replicaBytes: bytes * replicas };
-    this.clients.set(clientId, addToClient(this.clients.get(clientId), change, 1));
-    for (const node of nodes) {
-      const sums = this.#sumsOf(node);
-      sums.present += 1;
-      sums.bytes += bytes;
-    }
-  }
-
-  #sumsOf(node: NodeId): Sums<NodeTotals> {
+  #sumsOf(node: NodeId): Mutable<NodeTotals> {
     const known = this.nodes.get(node);
     if (known !== undefined) return known;
     const sums = { ...noNodeTotals };
@@ -183,10 +162,14 @@ export function formerAfter(before: FormerTotals = none, change: FormerTotals): 
 }
 
 export function addToClient(totals: ClientTotals = noClientTotals, change: ClientTotals, sign: 1 | -1): ClientTotals {
-  return {
+  const sum = {
     files: totals.files + sign * change.files,
     bytes: totals.bytes + sign * change.bytes,
     replicaBytes: totals.replicaBytes + sign * change.replicaBytes,
+  };
+  if ((totals.former ?? change.former ?? totals.versionBytes ?? change.versionBytes) === undefined) return sum;
+  return {
+    ...sum,
     ...formerSum(totals.former, change.former, sign),
     ...((totals.versionBytes ?? change.versionBytes) !== undefined && {
       versionBytes: (totals.versionBytes ?? 0) + sign * (change.versionBytes ?? 0) || undefined,

@@ -3,6 +3,7 @@ import type {
   BlobId,
   ClientId,
   ClusterId,
+  CommandId,
   Incarnation,
   LogIndex,
   NodeId,
@@ -338,12 +339,19 @@ export interface Write {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
   /** Set if there cannot be such a row yet, which saves a lookup. */
-  readonly isNew?: true;
+  readonly isNew?: boolean;
+  /** `keyText(key)`, if the writer has it. */
+  readonly text?: string | undefined;
 }
 
 /** Point reads of the catalog, synchronous: the store answers from LevelDB's cache, tests from a map. */
 export interface CatalogView {
-  get(key: Uint8Array): Uint8Array | undefined;
+  /** `text`: `keyText(key)`, if the caller has it. */
+  get(key: Uint8Array, text?: string): Uint8Array | undefined;
+  /** A node's own catalog has this index. In a view without it, such as a snapshot, a search for a command reads a thousand rows. */
+  readonly commands?:
+    | { find(id: CommandId, firstBytes: number): { readonly index: LogIndex; readonly id: CommandId } | undefined }
+    | undefined;
 }
 
 /** A consistent view with ranges, in key order by bytes, for lists, reconciliation and snapshots. */
@@ -361,3 +369,6 @@ export interface RemovedEntry {
   readonly removed: FileRecord | undefined;
   readonly current: FileRecord | undefined;
 }
+
+/** For objects that are built field by field, where spreads would be slow. */
+export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };

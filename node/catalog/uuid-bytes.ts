@@ -2,17 +2,31 @@ import { invariant } from "../base/invariant.ts";
 
 /** A UUID as it stands in keys and values: its 16 bytes. */
 export const uuidSizeBytes = 16;
+const uuidLength = 36;
 
 /** Where each byte's two digits stand in the text, between the hyphens. */
 const digitsAt = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34] as const;
 
 /** Writes the 16 bytes of `uuid`, which a parser of `base/ids.ts` has accepted, into `target` from `offset` on. */
 export function writeUuid(target: Buffer, offset: number, uuid: string): void {
-  invariant(uuid.length === 36, () => `not a UUID: ${uuid}`);
+  invariant(uuid.length === uuidLength, () => `not a UUID: ${uuid}`);
   for (let each = 0; each < uuidSizeBytes; each += 1) {
     const at = digitsAt[each] ?? 0;
     target[offset + each] = (valueOf(uuid.charCodeAt(at)) << 4) | valueOf(uuid.charCodeAt(at + 1));
   }
+}
+
+/** Of the bytes that a UUID, or a digest in hexadecimal digits, stands for. */
+export function hexSizeBytes(text: string): number {
+  return text.length === uuidLength ? uuidSizeBytes : text.length >> 1;
+}
+
+/** Writes the bytes of a UUID or a digest that a parser of `base/ids.ts` has accepted. */
+export function writeHex(target: Buffer, offset: number, text: string): void {
+  if (text.length === uuidLength) return writeUuid(target, offset, text);
+  const sizeBytes = text.length >> 1;
+  for (let each = 0; each < sizeBytes; each += 1)
+    target[offset + each] = (valueOf(text.charCodeAt(2 * each)) << 4) | valueOf(text.charCodeAt(2 * each + 1));
 }
 
 export function uuidToBytes(uuid: string): Buffer {
@@ -21,7 +35,7 @@ export function uuidToBytes(uuid: string): Buffer {
   return bytes;
 }
 
-const text = Buffer.alloc(36, "-");
+const text = Buffer.alloc(uuidLength, "-");
 const digits = Buffer.from("0123456789abcdef", "latin1");
 
 /** The text of the 16 bytes from `offset` on, in lower case. */

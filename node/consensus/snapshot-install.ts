@@ -5,9 +5,9 @@ import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
 import { type CatalogMeta, readMeta } from "../catalog/apply.ts";
 import { DigestAccumulator, digestHex, emptyDigest } from "../catalog/digest.ts";
-import { commandKey, everyRow, keyText, membersKey } from "../catalog/keys.ts";
+import { everyRow, keyText, membersKey } from "../catalog/keys.ts";
 import { decodeMembers } from "../catalog/member-codec.ts";
-import { indexOfCommand } from "../catalog/recent-commands.ts";
+import { fetchIndexOfCommand } from "../catalog/recent-commands.ts";
 import { readLevel } from "../catalog/tables.ts";
 import type { CatalogReader, MemberFacts } from "../catalog/types.ts";
 import type { PeerClient, SnapshotChunk, SnapshotCursor } from "../peers/types.ts";
@@ -139,9 +139,9 @@ class Transfer {
     // Fetched before anything is created on disk, because often there is no source yet.
     const first = await this.#next(undefined);
     // Before anything else of it is read: rows of a newer release may be of another form.
-    readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
+    const level = readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
     this.#checkLife(first);
-    await this.#checkNewest(first);
+    await this.#checkNewest(first, level);
     // An older release sends all rows whatever it is told, and a small catalog has come already.
     const comesWhole = first.through === undefined || first.last;
     if (comesWhole) await this.#draft.discard();
@@ -220,17 +220,17 @@ class Transfer {
   }
 
   /** A group without the last command that this node knows has lost it, and this node may have the only copy. */
-  async #checkNewest({ session, applied }: SnapshotChunk): Promise<void> {
+  async #checkNewest({ session, applied }: SnapshotChunk, level: number): Promise<void> {
     const { newest, self } = this.#pull;
     if (newest === undefined || applied - newest.from >= newest.windowEntries) return;
-    const { id, from, through } = newest;
+    const { from, through } = newest;
     // A node that has just started may still have to apply it.
     if (applied < through)
       throw new DepositoError("peer-refused", `the catalog of ${this.#source} is at ${applied}, before ${through}`);
-    const wanted = commandKey(id);
-    const { rows } = await this.#next({ session, after: keyBefore(wanted) });
-    const row = rows.find(({ key }) => keyText(key) === keyText(wanted));
-    const index = indexOfCommand({ get: () => row?.value }, id);
+    const index = await fetchIndexOfCommand(level, newest, async (wanted) => {
+      const { rows } = await this.#next({ session, after: keyBefore(wanted) });
+      return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;
+    });
     if (index === undefined || index < from || index > through) throw lostChangesError(self.id);
   }
 

@@ -10,6 +10,7 @@ export function watchCatalog(store: CatalogStore, onDamaged: (error: unknown) =>
   const tell = tellTo(onDamaged);
   return {
     ...watchReader(store, onDamaged),
+    commands: store.commands,
     put: (writes) => store.put(writes),
     write: (writes, options) => store.write(writes, options),
     async snapshot() {
@@ -22,9 +23,9 @@ export function watchCatalog(store: CatalogStore, onDamaged: (error: unknown) =>
 function watchReader(reader: CatalogReader, onDamaged: (error: unknown) => void): CatalogReader {
   const tell = tellTo(onDamaged);
   return {
-    get(key) {
+    get(key, text) {
       try {
-        return reader.get(key);
+        return reader.get(key, text);
       } catch (error) {
         return tell(error);
       }

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { CommandId, LogIndex, Sha256 } from "../base/ids.ts";
 import { type Answer, readAnswer } from "../catalog/answers.ts";
 import { holdsAt } from "../catalog/level.ts";
@@ -110,7 +110,7 @@ export class RequestCommands {
   #learnLevel(catalog: CatalogView): void {
     if (this.#tellsSaid || this.#request.said === undefined) return;
     this.#tellsSaid = holdsAt(readLevel(catalog), "ids tell terms apart");
-    this.#ids.length = 0;
+    if (this.#tellsSaid) this.#ids.length = 0;
   }
 
   #indexOf(catalog: CatalogView, at: number): LogIndex | undefined {
@@ -138,14 +138,16 @@ export class RequestCommands {
   #makeId(at: number, turn: number | undefined, said?: string): CommandId {
     const { grant, name, verb, key } = this.#request;
     const told = turn === undefined ? [] : [turn, this.#bytes];
-    const digest = createHash("sha256")
-      .update(JSON.stringify([grant.keyId, verb, name, key, at, ...told]))
-      .digest();
-    if (said !== undefined)
-      createHash("sha256")
-        .update(said)
-        .digest()
-        .copy(digest, bytesOfKey, 0, uuidSizeBytes - bytesOfKey);
+    const digest = hash("sha256", JSON.stringify([grant.keyId, verb, name, key, at, ...told]), "buffer");
+    if (said !== undefined) digestOf(said).copy(digest, bytesOfKey, 0, uuidSizeBytes - bytesOfKey);
     return uuidFrom(digest) as CommandId;
   }
+}
+
+/** Most requests have the same conditions as the one before. */
+let last: { readonly text: string; readonly digest: Buffer } | undefined;
+
+function digestOf(text: string): Buffer {
+  if (last?.text !== text) last = { text, digest: hash("sha256", text, "buffer") };
+  return last.digest;
 }

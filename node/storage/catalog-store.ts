@@ -1,5 +1,7 @@
 import { DepositoError } from "../base/errors.ts";
-import { commandRows, everyCommand, isCommandKey, keyText } from "../catalog/keys.ts";
+import { CommandIndex } from "../catalog/journal/command-index.ts";
+import { commandRing } from "../catalog/journal/ring.ts";
+import { everyCommandSlot, isJournalKey, keyText } from "../catalog/keys.ts";
 import type { CatalogReader, Write } from "../catalog/types.ts";
 import { batchOf, unsealValue } from "./catalog-rows.ts";
 import { LevelClosedError, type LevelReader, type Row } from "./disk.ts";
@@ -56,11 +58,10 @@ export class VerifiedReader implements CatalogReader {
  *             └ read from memory until LevelDB has them
  */
 export class CatalogStoreOnDisk implements CatalogStore {
+  readonly commands = new CommandIndex();
   readonly #level: LevelStore;
   readonly #reader: VerifiedReader;
   readonly #cache = new RowCache();
-  /** The rows of all recent commands, in memory because every command is looked up in them. */
-  readonly #commands: Map<string, Uint8Array>;
   /** Keys that LevelDB was just found not to have, because a door checks a new name several times. */
   readonly #absent = new Set<string>();
   #waiting = new Map<string, Write>();
@@ -73,27 +74,27 @@ export class CatalogStoreOnDisk implements CatalogStore {
     this.#level = level;
     this.#reader = reader;
     this.#batches = batches;
-    this.#commands = new Map(commands.map(({ key, value }) => [keyText(key), value]));
+    for (const { key, value } of commands) this.commands.written(key, value);
   }
 
   /** Takes over an open LevelDB. @throws {DepositoError} `catalog-damaged` when a write is missing in it, or a command's row is damaged. */
   static async over(level: LevelStore): Promise<CatalogStoreOnDisk> {
     const batches = await lastMark(level);
     const reader = new VerifiedReader(level.path, level);
-    return new CatalogStoreOnDisk(level, reader, batches, await reader.range({ ...everyCommand, limit: commandRows }));
+    const commands = await reader.range({ ...everyCommandSlot, limit: commandRing.slots });
+    return new CatalogStoreOnDisk(level, reader, batches, commands);
   }
 
-  get(key: Uint8Array): Uint8Array | undefined {
-    const text = keyText(key);
-    if (isCommandKey(key)) return this.#commands.get(text);
+  get(key: Uint8Array, text = keyText(key)): Uint8Array | undefined {
     const kept = this.#cache.get(text);
     if (kept !== undefined) return kept;
     const put = this.#waiting.get(text) ?? this.#leaving.get(text);
     if (put !== undefined) return put.value;
     if (this.#absent.has(text)) return undefined;
     const value = this.#reader.get(key);
-    if (value !== undefined) this.#cache.keep(text, value);
-    else this.#noteAbsent(text);
+    if (value === undefined) this.#noteAbsent(text);
+    // The journal's rows are large, and read once in each lap of their ring.
+    else if (!isJournalKey(key)) this.#cache.keep(text, value);
     return value;
   }
 
@@ -104,14 +105,9 @@ export class CatalogStoreOnDisk implements CatalogStore {
 
   put(writes: readonly Write[]): void {
     for (const write of writes) {
-      const { key, value, isNew } = write;
-      const text = keyText(key);
+      const { key, value, isNew, text = keyText(key) } = write;
       this.#waiting.set(text, write);
-      if (isCommandKey(key)) {
-        if (value === undefined) this.#commands.delete(text);
-        else this.#commands.set(text, value);
-        continue;
-      }
+      this.commands.written(key, value);
       this.#absent.delete(text);
       // A new row cannot be in the cache.
       if (isNew !== true) this.#cache.written(text, value);

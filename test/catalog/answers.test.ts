@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type LogIndex, logIndex } from "../../node/base/ids.ts";
-import { type Answer, keepAnswer, readAnswer } from "../../node/catalog/answers.ts";
+import { encodeAnswer, readAnswer } from "../../node/catalog/answers.ts";
+import { isJournalKey } from "../../node/catalog/keys.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
+import { encodeFile } from "../../node/catalog/row-codec.ts";
 import type { Command, Outcome } from "../../node/catalog/types.ts";
 import { anyFile } from "./arbitraries.ts";
-import { ann, count, deposit, edit, ifMatch, n1, n2, remove, TestCatalog } from "./fixture.ts";
+import { ann, atLevel3, count, deposit, edit, ifMatch, n1, n2, remove, TestCatalog } from "./fixture.ts";
 
 const file = { clientId: ann, name: parseFileName("a") };
 
@@ -47,19 +49,20 @@ test("Answers: each command that asks for it can be answered again, whatever has
   assert.equal(readAnswer(catalog, last ?? logIndex(0), file), undefined, "it was not asked for");
 });
 
-test("Answers: one takes the place of that which is as old as commands are remembered", () => {
-  const rows = new Map<string, Uint8Array | undefined>();
-  const view = { get: (key: Uint8Array) => rows.get(Buffer.from(key).toString("hex")) };
-  const keep = (index: number, answer: Answer) => {
-    const { key, value } = keepAnswer(logIndex(index), answer);
-    rows.set(Buffer.from(key).toString("hex"), value);
+test("Answers: up to level 3 one takes the place of that which is as old as commands are remembered", () => {
+  const catalog = atLevel3();
+  const keep = () => {
+    const index = catalog.next;
+    catalog.apply(remove({ keepsAnswer: true }));
+    return index;
   };
-  keep(7, { type: "done" });
-  keep(6 + commandWindowEntries, { type: "done" });
-  assert.deepEqual(readAnswer(view, logIndex(7), file), { type: "done" });
-  keep(7 + commandWindowEntries, { type: "done" });
-  assert.equal(readAnswer(view, logIndex(7), file), undefined);
-  assert.equal(rows.size, 2);
+  const first = keep();
+  catalog.noops(commandWindowEntries - 2);
+  keep();
+  assert.equal(readAnswer(catalog, first, file)?.type, "refused");
+  keep();
+  assert.equal(readAnswer(catalog, first, file), undefined);
+  assert.equal(catalog.range({ from: Buffer.of(0x58), before: Buffer.of(0x59) }).length, 2);
 });
 
 test("Answers: each takes some hundred bytes, however long the tables of its file are", () => {
@@ -68,16 +71,21 @@ test("Answers: each takes some hundred bytes, however long the tables of its fil
   const [record] = fc.sample(anyFile, { numRuns: 1, seed: 1 });
   assert.ok(record !== undefined);
   const attributes = { s3Tag: "a tag", partSizes, metadata, tags: metadata };
-  const { value } = keepAnswer(logIndex(1), { type: "edited", record: { ...record, contentType: "a/b", attributes } });
-  assert.ok(value !== undefined && value.length < 1000, `${value?.length} bytes`);
+  const value = encodeAnswer(
+    logIndex(1),
+    { type: "edited", record: { ...record, contentType: "a/b", attributes } },
+    encodeFile,
+  );
+  assert.ok(value.length < 1000, `${value.length} bytes`);
 });
 
 test("Answers: every record is read back with what is told of it", () => {
   fc.assert(
     fc.property(anyFile, (record) => {
-      const { value } = keepAnswer(logIndex(1), { type: "edited", record });
+      const value = encodeAnswer(logIndex(1), { type: "edited", record }, encodeFile);
+      const get = (key: Uint8Array) => (isJournalKey(key) ? undefined : value);
       const { s3Tag, checksum } = record.attributes ?? {};
-      const answer = readAnswer({ get: () => value }, logIndex(1), record);
+      const answer = readAnswer({ get }, logIndex(1), record);
       assert.ok(answer?.type === "edited");
       const { attributes, ...others } = answer.record;
       assert.deepEqual([attributes?.s3Tag, attributes?.checksum], [s3Tag || undefined, checksum]);

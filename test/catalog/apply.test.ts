@@ -6,15 +6,19 @@ import { applyEntries, foundingWrites, isRecentCommand, readMeta } from "../../n
 import { encodeFields } from "../../node/catalog/fields.ts";
 import { keyText } from "../../node/catalog/keys.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
+import { secretMark } from "../../node/catalog/secret-mark.ts";
 import { readMembers } from "../../node/catalog/tables.ts";
-import type { Match, Preconditions } from "../../node/catalog/types.ts";
+import type { Command, Match, Outcome, Preconditions } from "../../node/catalog/types.ts";
 import { encodeConfiguration } from "../../node/raft/configuration.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { checkCatalog } from "./checker.ts";
 import {
+  ann,
   count,
   deposit,
   edit,
+  fence,
+  founderLife,
   founding,
   holdersText,
   id,
@@ -27,6 +31,7 @@ import {
   refusal,
   remove,
   report,
+  sha,
   TestCatalog,
 } from "./fixture.ts";
 
@@ -208,7 +213,8 @@ test("Window: a duplicate is known up to a window after its basis, and is expire
   assert.equal(catalog.file()?.version, basis + 1, "the worst case: applied right after its basis");
   catalog.noops(basis + commandWindowEntries - 1 - catalog.meta.applied.index);
   assert.deepEqual(again(), []);
-  // It goes with the next command in its row: ids that begin alike share one.
+  // It goes with the first command of the block that takes its slot.
+  catalog.noops(64);
   catalog.applyEntries([catalog.entry(edit({ replicas: count(1) }), id<CommandId>(43))]);
   assert.equal(isRecentCommand(catalog, retried), false);
   assert.equal(refusal(onlyOne(again()).outcome), "expired");
@@ -243,4 +249,25 @@ test("Window: a basis that is not before its entry is expired", () => {
   const catalog = new TestCatalog();
   const entry = catalog.entry(deposit("x", 1, [n1, n2]), retried, catalog.next);
   assert.equal(refusal(onlyOne(catalog.applyEntries([entry]).results).outcome), "expired");
+});
+
+test("Apply: a quota, a rule, a secret and a node that change between two deposits of one apply count for the second", () => {
+  const plain = (serial: number) => deposit("xxx", serial, [n1, n2], { name: `new/${serial}` });
+  const changes: readonly Command[] = [
+    { type: "edit-client", clientId: ann, quotaBytes: 2 },
+    { type: "set-rules", clientId: ann, folder: "new/", replicas: count(1) },
+    { type: "rotate-secret", clientId: ann, secretHash: sha("another"), at: 5 },
+    { type: "drain-member", node: n2, life: founderLife, cancel: false },
+    fence(n1, 3000),
+  ];
+  const told = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);
+  const after = changes.map((change) => {
+    const catalog = new TestCatalog();
+    const provenBy = secretMark(catalog.client()?.secretHash ?? sha(""));
+    const entries = [plain(1), change, { ...plain(2), provenBy }].map((command, at) => {
+      return { ...catalog.entry(command), index: logIndex(catalog.next + at) };
+    });
+    return told(catalog.applyEntries(entries).results.at(-1)?.outcome ?? { type: "done" });
+  });
+  assert.deepEqual(after, ["refused", "n1", "refused", "n1 n2 n3?", "refused"]);
 });

@@ -10,6 +10,7 @@ import { endingsAfter, parseEndingKey } from "../../node/catalog/history/keys.ts
 import {
   blobRange,
   clientRange,
+  everyCommand,
   everyFile,
   folderRange,
   parseFileKey,
@@ -204,9 +205,9 @@ function stateOf(holder: Holder) {
 
 /** Every command in the rows is found by its id. */
 function checkRecentCommands(catalog: TestCatalog): void {
-  for (const { value } of catalog.range({ from: Buffer.of(0x50), before: Buffer.of(0x51) })) {
+  for (const { key, value } of catalog.range(everyCommand)) {
     const row = Buffer.from(value);
-    for (let at = 0; at < row.length; at += 22) {
+    for (let at = 0; at < row.length; at += key[0] === 0x50 ? 22 : 23) {
       const id = uuidText(row, at + 6);
       assert.ok(isRecentCommand(catalog, id as never), id);
     }

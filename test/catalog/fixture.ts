@@ -19,6 +19,7 @@ import { type AppliedEntries, applyEntries, type CatalogMeta, foundingWrites } f
 import { encodeProposal } from "../../node/catalog/codec.ts";
 import { decide, type SingleCommand } from "../../node/catalog/decide.ts";
 import { Draft } from "../../node/catalog/draft.ts";
+import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
 import type { KeyRange } from "../../node/catalog/key-space.ts";
 import { keyText } from "../../node/catalog/keys.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
@@ -176,8 +177,9 @@ export const lacking = { state: "missing", lane: "repair", damaged: false } as c
 /** A founded catalog with the client `ann`; every command goes through the log, under an id of its own. */
 export class TestCatalog implements CatalogView {
   readonly rows = new Map<string, Row>();
+  readonly commands = new CommandIndex();
   meta: CatalogMeta;
-  #commands = 0;
+  #proposed = 0;
 
   constructor(founders: Founding = founding(nodes(3)), clients: readonly ClientId[] = [ann], found = foundingWrites) {
     const { writes, meta } = found(founders);
@@ -192,6 +194,7 @@ export class TestCatalog implements CatalogView {
 
   write(writes: readonly Write[]): void {
     for (const { key, value } of writes) {
+      this.commands.written(key, value);
       if (value === undefined) this.rows.delete(keyText(key));
       else this.rows.set(keyText(key), { key, value });
     }
@@ -203,7 +206,7 @@ export class TestCatalog implements CatalogView {
 
   entry(command: Command, commandId?: CommandId, basis: number = this.meta.applied.index): Entry {
     const proposal = {
-      id: commandId ?? id<CommandId>(0xffff_0000 + ++this.#commands),
+      id: commandId ?? id<CommandId>(0xffff_0000 + ++this.#proposed),
       basis: logIndex(basis),
       command,
     };

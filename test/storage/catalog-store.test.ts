@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { CommandId } from "../../node/base/ids.ts";
+import { newCommandId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
-import { commandKey } from "../../node/catalog/keys.ts";
+import { readAnswer } from "../../node/catalog/answers.ts";
+import { isJournalKey } from "../../node/catalog/keys.ts";
+import { parseFileName } from "../../node/catalog/names.ts";
 import type { CatalogReader } from "../../node/catalog/types.ts";
+import { ann, remove, TestCatalog } from "../catalog/fixture.ts";
 import { everything, key, put, rows, textOf, there } from "./catalog-rows.ts";
 import { appliedRow, base, layout, openDirectory, position, use, withStores } from "./support.ts";
 import { onEachDisk } from "./test-disks.ts";
@@ -45,31 +48,31 @@ onEachDisk((newPlace) => {
     });
   });
 
-  test("catalog: the rows of recent commands are read as they were written last, after a restart too", async () => {
+  test("catalog: recent commands and their answers are found as soon as they are put, and after a restart", async () => {
     const place = await newPlace();
-    const [one, other, never] = ["1", "2", "3"].map((digit) =>
-      commandKey(`000${digit}0000-0000-4000-8000-000000000000` as CommandId),
-    );
-    assert.ok(one !== undefined && other !== undefined && never !== undefined);
-    const read = (catalog: CatalogReader) => [one, other, never].map((row) => catalog.get(row)?.toString());
-    await withStores(place, async ({ catalog }) => {
-      there(catalog).put([
-        { key: one, value: key("first"), isNew: true },
-        { key: other, value: key("gone"), isNew: true },
-      ]);
-      assert.deepEqual(read(there(catalog)), ["first", "gone", undefined]);
-      await there(catalog).write(
-        [
-          { key: one, value: key("second") },
-          { key: other, value: undefined },
-        ],
-        { sync: true },
-      );
-      assert.deepEqual(read(there(catalog)), ["second", undefined, undefined]);
+    const model = new TestCatalog();
+    const founded = [...model.rows.values()];
+    const decided = Array.from({ length: 100 }, () => {
+      const [index, commandId] = [model.next, newCommandId()];
+      const { writes } = model.applyEntries([model.entry(remove({ keepsAnswer: true }), commandId)]);
+      return { index, commandId, writes: writes.filter((write) => isJournalKey(write.key)) };
     });
-    await withStores(place, async ({ catalog }) =>
-      assert.deepEqual(read(there(catalog)), ["second", undefined, undefined]),
-    );
+    const check = (catalog: CatalogReader, { index, commandId }: (typeof decided)[number]) => {
+      assert.equal(catalog.commands?.find(commandId, 16)?.index, index);
+      assert.equal(readAnswer(catalog, index, { clientId: ann, name: parseFileName("a") })?.type, "refused");
+    };
+    await withStores(place, async ({ catalog }) => {
+      there(catalog).put(founded.filter((row) => isJournalKey(row.key)));
+      for (const each of decided) {
+        there(catalog).put(each.writes);
+        check(there(catalog), each);
+        if (each.index % 7 === 0) await there(catalog).write([], { sync: false });
+      }
+    });
+    await withStores(place, async ({ catalog }) => {
+      for (const each of decided) check(there(catalog), each);
+      assert.equal(there(catalog).commands?.find(newCommandId(), 16), undefined);
+    });
   });
 
   test("catalog: a row that was read before is read as it was written last", async () => {

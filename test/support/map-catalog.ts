@@ -1,9 +1,11 @@
+import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
 import { keyText } from "../../node/catalog/keys.ts";
 import type { CatalogReader, Write } from "../../node/catalog/types.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
 
 /** A catalog in memory, in key order. */
 export class MapCatalog implements CatalogReader {
+  readonly commands = new CommandIndex();
   readonly #rows = new Map<string, { readonly key: Uint8Array; readonly value: Uint8Array }>();
   #sorted: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[] | undefined;
   /** Rows that `range` has handed out, to see what a read costs. */
@@ -34,6 +36,7 @@ export class MapCatalog implements CatalogReader {
 
   write(writes: readonly Write[]): void {
     for (const { key, value } of writes) {
+      this.commands.written(key, value);
       if (value === undefined) this.#rows.delete(keyText(key));
       else this.#rows.set(keyText(key), { key, value });
     }

@@ -201,7 +201,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/apply.ts",
-        from: "if (!isRecentCommand(this.#draft, proposal.id))",
+        from: "if (!this.#journal.has(proposal.id))",
         to: "",
       },
     ],

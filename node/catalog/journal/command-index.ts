@@ -1,0 +1,83 @@
+import type { CommandId } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { commandSlotOf } from "../keys.ts";
+import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
+import { checkedRow, commandAt, newerOf, type RecentCommand, recordBytes } from "./command-rows.ts";
+import { commandRing, damagedRow, indexBytes } from "./ring.ts";
+
+/** A search names at least these first bytes of an id. */
+const hashedBytes = 12;
+const bucketBits = 16;
+const rowBytes = commandRing.blockEntries * recordBytes;
+
+/**
+ * Finds the commands of `commandRing` by their ids. It is derived from those rows alone, and takes 2 MB when the ring is full.
+ * It is a chained hash table in typed arrays, because a Map of 65,536 strings would keep the garbage collector busy.
+ */
+export class CommandIndex {
+  /** Copies of the rows, by slot. */
+  readonly #rows: (Buffer | undefined)[] = Array.from({ length: commandRing.slots });
+  readonly #counts = new Uint8Array(commandRing.slots);
+  /** Records are numbered from 1 through all slots; 0 ends a chain. */
+  readonly #heads = new Uint32Array(1 << bucketBits);
+  readonly #next = new Uint32Array(commandRing.slots * commandRing.blockEntries + 1);
+  readonly #wanted = Buffer.alloc(uuidSizeBytes);
+
+  /** Takes note of a write to the catalog, of any table. @throws {DepositoError} `catalog-damaged` */
+  written(key: Uint8Array, value: Uint8Array | undefined): void {
+    const slot = commandSlotOf(key);
+    if (slot === undefined) return;
+    const after = checkedRow(value ?? Buffer.of(), recordBytes);
+    if (slot >= commandRing.slots || after.length > rowBytes) throw damagedRow();
+    const row = (this.#rows[slot] ??= Buffer.allocUnsafeSlow(rowBytes));
+    const first = slot * commandRing.blockEntries + 1;
+    const count = this.#counts[slot] ?? 0;
+    const sizeBytes = count * recordBytes;
+    const isExtended = sizeBytes <= after.length && row.compare(after, 0, sizeBytes, 0, sizeBytes) === 0;
+    if (!isExtended) for (let at = 0; at < count; at++) this.#unlink(first + at, bucketOfRecord(row, at));
+    row.set(after);
+    this.#counts[slot] = after.length / recordBytes;
+    for (let at = isExtended ? count : 0; at * recordBytes < after.length; at++) {
+      const bucket = bucketOfRecord(row, at);
+      this.#next[first + at] = this.#heads[bucket] ?? 0;
+      this.#heads[bucket] = first + at;
+    }
+  }
+
+  /** The newest command whose id has the same first bytes: 12 of them at least. */
+  find(id: CommandId, firstBytes: number): RecentCommand | undefined {
+    invariant(firstBytes >= hashedBytes, () => `a search by ${firstBytes} bytes of an id`);
+    const wanted = this.#wanted;
+    writeUuid(wanted, 0, id);
+    let found: RecentCommand | undefined;
+    for (let record = this.#heads[bucketOf(wanted, 0)] ?? 0; record !== 0; record = this.#next[record] ?? 0) {
+      const row = this.#rows[Math.floor((record - 1) / commandRing.blockEntries)] as Buffer;
+      const at = ((record - 1) % commandRing.blockEntries) * recordBytes;
+      let same = 0;
+      while (same < firstBytes && row[at + indexBytes + same] === wanted[same]) same++;
+      if (same === firstBytes) found = newerOf(found, commandAt(row, at));
+    }
+    return found;
+  }
+
+  #unlink(record: number, bucket: number): void {
+    const next = this.#next;
+    let before = 0;
+    for (let each = this.#heads[bucket] ?? 0; each !== record; each = next[each] ?? 0) {
+      invariant(each !== 0, () => `record ${record} is not in its chain`);
+      before = each;
+    }
+    if (before === 0) this.#heads[bucket] = next[record] ?? 0;
+    else next[before] = next[record] ?? 0;
+  }
+}
+
+function bucketOfRecord(row: Buffer, position: number): number {
+  return bucketOf(row, position * recordBytes + indexBytes);
+}
+
+/** Multiplicative hashing (Knuth, TAOCP 6.4). */
+function bucketOf(bytes: Buffer, at: number): number {
+  const folded = bytes.readInt32BE(at) ^ bytes.readInt32BE(at + 4) ^ bytes.readInt32BE(at + 8);
+  return Math.imul(folded, 0x9e3779b1) >>> (32 - bucketBits);
+}

@@ -1,0 +1,50 @@
+/**
+ * The records of recent commands.
+ *
+ *   from level 4 on, in `commandRing`:                  index:u48  id:16  hasAnswerRow:1
+ *   up to level 3, in the row of the id's first bits:   index:u48  id:16                    newest first
+ */
+import type { CommandId, LogIndex } from "../../base/ids.ts";
+import { asBuffer } from "../key-space.ts";
+import { uuidSizeBytes, uuidText, uuidToBytes } from "../uuid-bytes.ts";
+import { damagedRow, indexAt, indexBytes } from "./ring.ts";
+
+/** A command, and the entry that decided it. */
+export interface RecentCommand {
+  readonly index: LogIndex;
+  readonly id: CommandId;
+}
+
+export const releasedRecordBytes = indexBytes + uuidSizeBytes;
+export const answerFlagAt = indexBytes + uuidSizeBytes;
+export const recordBytes = answerFlagAt + 1;
+
+/** @throws {DepositoError} `catalog-damaged` unless the row consists of whole records. */
+export function checkedRow(value: Uint8Array, bytesPerRecord: number): Buffer {
+  if (value.byteLength % bytesPerRecord !== 0) throw damagedRow();
+  return asBuffer(value);
+}
+
+export function commandAt(row: Buffer, at: number): RecentCommand {
+  return { index: indexAt(row, at), id: uuidText(row, at + indexBytes) as CommandId };
+}
+
+export function newerOf(one: RecentCommand | undefined, other: RecentCommand | undefined): RecentCommand | undefined {
+  return one === undefined || (other !== undefined && other.index > one.index) ? other : one;
+}
+
+/** The newest command of a row whose id has the same first bytes. @throws {DepositoError} `catalog-damaged` */
+export function findInRow(
+  value: Uint8Array | undefined,
+  bytesPerRecord: number,
+  id: CommandId,
+  firstBytes: number,
+): RecentCommand | undefined {
+  if (value === undefined) return undefined;
+  const row = checkedRow(value, bytesPerRecord);
+  const wanted = uuidToBytes(id).subarray(0, firstBytes);
+  let found: RecentCommand | undefined;
+  for (let at = row.indexOf(wanted); at >= 0; at = row.indexOf(wanted, at + 1))
+    if (at % bytesPerRecord === indexBytes) found = newerOf(found, commandAt(row, at - indexBytes));
+  return found;
+}

@@ -1,0 +1,84 @@
+import type { CommandId, LogIndex } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Draft } from "../draft.ts";
+import { answerKey } from "../keys.ts";
+import { hasJournal } from "../level.ts";
+import { commandWindowEntries } from "../limits.ts";
+import { findInJournal } from "../recent-commands.ts";
+import { addReleasedCommand, findReleasedCommand, takeReleasedCommands } from "../released/recent-commands.ts";
+import type { CatalogView } from "../types.ts";
+import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
+import { appendAnswer, maxJournalledBytes, removeAnswerRow } from "./answer-rows.ts";
+import { answerFlagAt, checkedRow, type RecentCommand, recordBytes } from "./command-rows.ts";
+import { answerRing, commandRing, indexAt, indexBytes, RingWriter } from "./ring.ts";
+
+/**
+ * Records the commands of one apply, and their answers, in the format of the cluster's level. The last row of a ring is a row like
+ * any other, so digests, snapshots and backups need not know of the journal.
+ */
+export class Journal {
+  readonly #view: CatalogView;
+  readonly #draft: Draft;
+  readonly #windowEntries: number;
+  readonly #commands: RingWriter;
+  readonly #answers: RingWriter;
+  /** The view's index lacks the commands of this apply. */
+  readonly #added = new Map<CommandId, LogIndex>();
+  #hasRings: boolean;
+
+  /** `draft` lies on `view`. */
+  constructor(view: CatalogView, draft: Draft, windowEntries: number) {
+    invariant(windowEntries <= commandWindowEntries, () => `a window of ${windowEntries} entries exceeds the rings`);
+    this.#view = view;
+    this.#draft = draft;
+    this.#windowEntries = windowEntries;
+    this.#commands = new RingWriter(commandRing, draft, (row) => removeAnswerRows(draft, row));
+    this.#answers = new RingWriter(answerRing, draft);
+    this.#hasRings = hasJournal(draft.group.level);
+  }
+
+  /** Whether the command was decided; false when it was not, or so long ago that it is forgotten. */
+  has(id: CommandId): boolean {
+    if (!this.#hasRings) return findReleasedCommand(this.#draft, id, uuidSizeBytes) !== undefined;
+    const index = this.#added.get(id) ?? findInJournal(this.#view, id, uuidSizeBytes)?.index;
+    if (index === undefined) return false;
+    // This apply may have replaced its row. A node that cut the log into other batches has forgotten it then, and so must this one.
+    this.#commands.flush();
+    return commandRing.rowOf(this.#draft, index) !== undefined;
+  }
+
+  /** Records a command that was just decided, with its encoded answer if it keeps one. */
+  add(command: RecentCommand, answer: Uint8Array | undefined): void {
+    if (!this.#hasRings && hasJournal(this.#draft.group.level)) this.#migrate();
+    const hasAnswerRow = answer !== undefined && (!this.#hasRings || answer.length > maxJournalledBytes);
+    if (this.#hasRings) this.#append(command, hasAnswerRow);
+    else addReleasedCommand(this.#draft, command, this.#windowEntries);
+    if (hasAnswerRow) this.#draft.write(answerKey(command.index), answer);
+    else if (answer !== undefined) appendAnswer(this.#answers, command.index, answer);
+  }
+
+  /** Makes the draft show all that was added. */
+  flush(): void {
+    this.#commands.flush();
+    this.#answers.flush();
+  }
+
+  #append({ index, id }: RecentCommand, hasAnswerRow: boolean): void {
+    const record = this.#commands.append(index, recordBytes - indexBytes);
+    writeUuid(record, indexBytes, id);
+    record[answerFlagAt] = Number(hasAnswerRow);
+    this.#added.set(id, index);
+  }
+
+  /** The entry that raises the level moves the ids. Answers stay in their rows until their commands are forgotten. */
+  #migrate(): void {
+    this.#hasRings = true;
+    for (const command of takeReleasedCommands(this.#draft)) this.#append(command, true);
+  }
+}
+
+function removeAnswerRows(draft: Draft, commands: Buffer): void {
+  const row = checkedRow(commands, recordBytes);
+  for (let at = 0; at < row.length; at += recordBytes)
+    if (row[at + answerFlagAt] === 1) removeAnswerRow(draft, indexAt(row, at));
+}
