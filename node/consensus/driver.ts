@@ -84,7 +84,9 @@ export class ConsensusDriver {
     this.#options = options;
     this.#core = options.core;
     this.#lostPromises = options.core.status().lostPromises;
-    this.#rounds = new ProposalRounds(options.clock, options.fullRoundBytes, (commands) => this.#append(commands));
+    this.#rounds = new ProposalRounds(options.clock, options.fullRoundBytes, (commands, proposers) =>
+      this.#append(commands, proposers),
+    );
   }
 
   /** Starts the timers. */
@@ -102,8 +104,8 @@ export class ConsensusDriver {
   }
 
   /** Appends commands if this node leads. They may be lost, which their proposer must notice. */
-  propose(commands: readonly Uint8Array[]): void {
-    this.#rounds.add(commands);
+  propose(commands: readonly Uint8Array[], proposer: NodeId): void {
+    this.#rounds.add(commands, proposer);
   }
 
   /** Gives the core one input and carries out what follows. Does nothing once stopped. */
@@ -178,8 +180,8 @@ export class ConsensusDriver {
   }
 
   /** A round of proposals: its last entry, or undefined when it was refused. */
-  #append(commands: readonly Uint8Array[]): LogIndex | undefined {
-    const { refusedProposals } = this.step({ type: "propose", commands });
+  #append(commands: readonly Uint8Array[], proposers: readonly NodeId[]): LogIndex | undefined {
+    const { refusedProposals } = this.step({ type: "propose", commands, proposers });
     return refusedProposals === undefined ? this.#lastAppended : undefined;
   }
 

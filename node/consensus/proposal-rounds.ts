@@ -1,6 +1,9 @@
 import type { Clock } from "../base/clock.ts";
 import { Gathering } from "../base/gathering.ts";
-import type { LogIndex } from "../base/ids.ts";
+import type { LogIndex, NodeId } from "../base/ids.ts";
+
+/** Has the core append the commands of these nodes; returns the last entry's index, or undefined when they were refused. */
+type Append = (commands: readonly Uint8Array[], proposers: readonly NodeId[]) => LogIndex | undefined;
 
 /**
  * Commands reach the leader's log in rounds:
@@ -19,9 +22,9 @@ export class ProposalRounds {
   readonly #clock: Clock;
   readonly #gathering: Gathering;
   readonly #fullBytes: number;
-  /** Has the core append them; the last entry's index, or undefined when they were refused. */
-  readonly #append: (commands: readonly Uint8Array[]) => LogIndex | undefined;
+  readonly #append: Append;
   #gathered: Uint8Array[] = [];
+  #proposers: NodeId[] = [];
   #gatheredBytes = 0;
   #isBeginDue = false;
   /** The last entry of the newest round while that is under way. */
@@ -29,7 +32,7 @@ export class ProposalRounds {
   #cancelPatience: () => void = () => undefined;
 
   /** Commands of `fullBytes` begin a round of their own at once. */
-  constructor(clock: Clock, fullBytes: number, append: (commands: readonly Uint8Array[]) => LogIndex | undefined) {
+  constructor(clock: Clock, fullBytes: number, append: Append) {
     this.#clock = clock;
     this.#gathering = new Gathering(clock);
     this.#fullBytes = fullBytes;
@@ -41,7 +44,8 @@ export class ProposalRounds {
   }
 
   /** Commands for this round or the next. */
-  add(commands: readonly Uint8Array[]): void {
+  add(commands: readonly Uint8Array[], proposer: NodeId): void {
+    if (!this.#proposers.includes(proposer)) this.#proposers.push(proposer);
     for (const command of commands) {
       this.#gathered.push(command);
       this.#gatheredBytes += command.byteLength;
@@ -80,11 +84,13 @@ export class ProposalRounds {
 
   #begin(): void {
     const commands = this.#gathered;
+    const proposers = this.#proposers;
     this.#gathering.took(commands.length);
     this.#gathered = [];
+    this.#proposers = [];
     this.#gatheredBytes = 0;
     this.#cancelPatience();
-    this.#underWay = this.#append(commands);
+    this.#underWay = this.#append(commands, proposers);
   }
 }
 

@@ -335,7 +335,7 @@ export class ReplicatedCatalog implements Replication {
   /** If this node does not lead any more, they are lost here, and their door sends them again to the new leader. */
   #receiveProposals(from: NodeId, proposals: readonly Uint8Array[]): void {
     const problem = problemOfProposals(proposals);
-    if (problem === undefined) this.#driver.propose(proposals);
+    if (problem === undefined) this.#driver.propose(proposals, from);
     else this.#options.logger.error({ from, error: problem }, "proposals that cannot be decoded: dropped");
   }
 
@@ -373,7 +373,7 @@ export class ReplicatedCatalog implements Replication {
   #submit(proposals: readonly Uint8Array[]): void {
     const { leader } = this.#leadership;
     if (leader === undefined) return; // they wait for one
-    if (leader === this.#options.self) this.#driver.propose(proposals);
+    if (leader === this.#options.self) this.#driver.propose(proposals, leader);
     else this.#options.send(leader, { type: "proposals", proposals });
   }
 

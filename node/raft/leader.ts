@@ -37,7 +37,7 @@ export function becomeLeader(state: RaftState): void {
 }
 
 /** Appends commands, all or none; the reason when none. */
-export function propose(state: RaftState, commands: readonly Uint8Array[]): void {
+export function propose(state: RaftState, commands: readonly Uint8Array[], proposers: readonly NodeId[]): void {
   const { leading, options } = state;
   if (commands.length === 0) return;
   if (leading === undefined || leading.transfer !== undefined) {
@@ -52,6 +52,7 @@ export function propose(state: RaftState, commands: readonly Uint8Array[]): void
     return;
   }
   appendOwn(state, leading, "command", commands);
+  for (const proposer of proposers) leading.progress.get(proposer)?.awaitCommit(state.log.last.index);
 }
 
 /** Steps down when no quorum has answered for an election timeout, otherwise sends the heartbeats that are due. */
@@ -149,7 +150,8 @@ function advanceReads(state: RaftState, leading: Leading): void {
 }
 
 function answerRead(state: RaftState, { from, position }: Read, readIndex: LogIndex | undefined): void {
-  const { options, term, log } = state;
+  const { options, term, log, leading } = state;
+  if (readIndex !== undefined) leading?.progress.get(from)?.awaitCommit(readIndex);
   if (from !== options.id)
     return send(state, from, { type: "read-index-response", term, position, readIndex, lastIndex: log.last.index });
   if (readIndex === undefined) state.effects.refuseRead(position);

@@ -16,5 +16,7 @@ export function appendOwn(
   log.append(entries);
   state.effects.append(entries);
   for (const entry of entries) leading.uncommittedBytes += entryBytes(entry);
+  // A new leader and a new configuration concern every node.
+  if (kind !== "command") for (const progress of leading.progress.values()) progress.awaitCommit(log.last.index);
   return entries;
 }

@@ -37,6 +37,8 @@ export class Progress {
   confirmedRound = 0;
   /** The highest commit index the follower can have learned from what was sent. */
   toldCommit: LogIndex = logIndex(0);
+  /** The follower waits to learn that the log is committed up to here. */
+  #awaitedCommit: LogIndex = logIndex(0);
   /** Something sent may be lost: send an append that finds out, without the same entries again. */
   nudge = false;
 
@@ -68,6 +70,16 @@ export class Progress {
   /** Whether no more entries may be under way; an empty append still may. */
   get isWindowFull(): boolean {
     return this.#state === "probe" ? this.#probing : this.#inflight.length >= this.#window;
+  }
+
+  /** Whether the follower waits for a commit index that it was not sent yet. */
+  get isAwaitingCommit(): boolean {
+    return this.toldCommit < this.#awaitedCommit;
+  }
+
+  /** The follower cannot go on before it has applied the log up to `index`. */
+  awaitCommit(index: LogIndex): void {
+    if (index > this.#awaitedCommit) this.#awaitedCommit = index;
   }
 
   /** Whether an append may leave now; `lastIndex` is the leader's. */

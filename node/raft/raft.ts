@@ -133,7 +133,7 @@ export class Raft implements ConsensusCore {
       case "message":
         return this.#receive(input.from, input.message);
       case "propose":
-        return propose(state, input.commands);
+        return propose(state, input.commands, input.proposers ?? []);
       case "read":
         return this.#read(input.position);
       case "log-persisted":

@@ -110,8 +110,12 @@ export function sendHeartbeat(state: RaftState, leading: Leading, peer: NodeId, 
   send(state, peer, { type: "heartbeat-request", term: state.term, ...committed, round: leading.reads.round });
 }
 
-/** Tells a follower of a new commit index that nothing else in this step carried: doors wait for their own apply. */
+/**
+ * Sends a new commit index that nothing else in this step carried, if the follower waits for it. The others get it with the next
+ * append or heartbeat, which is at most `heartbeatMs` away because they are not settled.
+ */
 export function sendCommit(state: RaftState, peer: NodeId, progress: Progress): void {
+  if (!progress.isAwaitingCommit) return;
   const committed = committedThere(state, progress);
   if (committed.commitIndex <= progress.toldCommit) return;
   noteTold(progress, committed.commitIndex);

@@ -90,7 +90,7 @@ export type RaftMessage =
     }
   | { readonly type: "heartbeat-response"; readonly term: Term; readonly round: number }
   | {
-      /** Between heartbeats, and unanswered: what the follower is known to have is committed up to here. */
+      /** To a follower that waits for a commit, and unanswered: what it is known to have is committed up to here. */
       readonly type: "commit-notice";
       readonly term: Term;
       readonly commitIndex: LogIndex;
@@ -135,8 +135,11 @@ export interface Envelope {
 export type Input =
   | { readonly type: "tick" }
   | { readonly type: "message"; readonly from: NodeId; readonly message: RaftMessage }
-  /** Appends commands when this node leads; otherwise `Effects.refusedProposals` counts them. */
-  | { readonly type: "propose"; readonly commands: readonly Uint8Array[] }
+  /**
+   * Appends commands when this node leads; otherwise `Effects.refusedProposals` counts them. `proposers` wait for them, and are
+   * notified of their commit at once.
+   */
+  | { readonly type: "propose"; readonly commands: readonly Uint8Array[]; readonly proposers?: readonly NodeId[] }
   /** Asks for a linearizable read. `position` grows, and is never used twice, across restarts too. */
   | { readonly type: "read"; readonly position: number }
   /**

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { logIndex } from "../../node/base/ids.ts";
 import { ProposalRounds } from "../../node/consensus/proposal-rounds.ts";
+import { n1, n2, n3 } from "../raft/support.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 /** Rounds of a leader whose log takes every command; each round is told as the commands in it. */
@@ -15,7 +16,11 @@ function build(options: { readonly refuses?: boolean } = {}) {
     last += commands.length;
     return options.refuses === true ? undefined : logIndex(last);
   });
-  const add = (...commands: string[]) => rounds.add(commands.map((command) => Buffer.from(command)));
+  const add = (...commands: string[]) =>
+    rounds.add(
+      commands.map((command) => Buffer.from(command)),
+      n1,
+    );
   return { clock, appended, rounds, add };
 }
 
@@ -113,4 +118,14 @@ test("Rounds: a round that this node will not see committed, since another one l
   rounds.over();
   await turns();
   assert.deepEqual(appended, ["a", "b"]);
+});
+
+test("Rounds: each append names the proposers of its own commands, once each", async () => {
+  const named: (readonly string[])[] = [];
+  const rounds = new ProposalRounds(new ManualClock(), 1 << 20, (_commands, proposers) => void named.push(proposers));
+  for (const proposer of [n2, n1, n2]) rounds.add([Buffer.from("a")], proposer);
+  await turns();
+  rounds.add([Buffer.from("b")], n3);
+  await turns();
+  assert.deepEqual(named, [[n2, n1], [n3]]);
 });

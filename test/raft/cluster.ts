@@ -169,6 +169,11 @@ export class Cluster {
     return this.step(id, { type: "propose", commands: texts.map(bytes) });
   }
 
+  /** The leader `id` appends a command that `proposer` waits for. */
+  proposeFor(proposer: NodeId, id: NodeId, text: string): Effects {
+    return this.step(id, { type: "propose", commands: [bytes(text)], proposers: [proposer] });
+  }
+
   /** Asks `id` for a read; its position. */
   read(id: NodeId): number {
     this.#position += 1;

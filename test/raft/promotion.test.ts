@@ -23,7 +23,7 @@ test("Promotion: a learner that holds the log becomes a voter, and counts from t
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
   cluster.run(heartbeatMs);
   cluster.cut(n2);
-  cluster.propose(n1, "three of four");
+  cluster.proposeFor(n4, n1, "three of four");
   cluster.settle();
   assert.equal(cluster.at(n4).alive.status().commitIndex, 4);
   cluster.cut(n3);
@@ -206,7 +206,7 @@ test("Promotion: a voter is replaced in one change, and the others never wait fo
   cluster.run(heartbeatMs);
   assert.deepEqual(cluster.configurationAt(n4), configurationOf({ voters: [n1, n2, n4] }));
   cluster.crash(n2);
-  cluster.propose(n1, "by the new one");
+  cluster.proposeFor(n4, n1, "by the new one");
   cluster.settle();
   assert.equal(cluster.at(n4).alive.status().commitIndex, 4);
 });

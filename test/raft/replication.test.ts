@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
+import type { Cluster } from "./cluster.ts";
 import { ledCluster } from "./led.ts";
 import {
   appendRequest,
@@ -16,6 +17,7 @@ import {
   n1,
   n2,
   n3,
+  n4,
   n5,
   only,
   Solo,
@@ -190,14 +192,37 @@ test("Raft: only a heartbeat that left after an append says that it may be lost,
   assert.deepEqual([again.previous, again.entries.length], [at(2, 1), 1], "it was lost, and is sent again");
 });
 
-test("Raft: followers learn of a commit at once, not with the next heartbeat", () => {
+const appliedIn = (cluster: Cluster): number[] => cluster.running.map(({ alive }) => alive.status().applied);
+
+test("Raft: the proposer learns of a commit at once, and other followers within a heartbeat, also after a rest", () => {
+  const cluster = ledCluster();
+  cluster.run(20 * heartbeatMs);
+  cluster.proposeFor(n2, n1, "a");
+  cluster.settle();
+  assert.deepEqual(appliedIn(cluster), [2, 2, 1]);
+  cluster.run(heartbeatMs);
+  assert.deepEqual(appliedIn(cluster), [2, 2, 2]);
+});
+
+test("Raft: a follower that reads learns at once of the commits up to its read index", () => {
   const cluster = ledCluster();
   cluster.propose(n1, "a");
   cluster.settle();
-  assert.deepEqual(
-    cluster.running.map(({ alive }) => alive.status().applied),
-    [2, 2, 2],
-  );
+  cluster.read(n3);
+  cluster.settle();
+  assert.deepEqual(appliedIn(cluster), [2, 1, 2]);
+});
+
+test("Raft: a follower that proposes or reads while its disk is behind is notified as soon as it has the entry", () => {
+  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
+  for (const slow of [n2, n3]) cluster.heldDisks.add(slow);
+  cluster.proposeFor(n2, n1, "a");
+  cluster.settle();
+  cluster.read(n3);
+  cluster.settle();
+  cluster.heldDisks.clear();
+  cluster.settle();
+  assert.deepEqual(appliedIn(cluster).slice(0, 3), [2, 2, 2]);
 });
 
 test("Raft: a follower that is told of a commit between heartbeats answers only where it lacks the entry", () => {

@@ -55,7 +55,7 @@ test("Snapshot: a follower behind the trimmed log is asked to pull one, installs
 test("Snapshot: a peer that cannot be reached, or never installs, does not hold up the others", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
-  cluster.propose(n1, "a");
+  cluster.proposeFor(n2, n1, "a");
   cluster.settle();
   assert.equal(cluster.at(n2).alive.status().applied, 12);
 });
@@ -87,7 +87,7 @@ test("Snapshot: a crash between its install and the reset of the log begins at t
   cluster.restart(n3);
   assert.deepEqual(cluster.at(n3).alive.status().last, at(11, 1));
   cluster.run(2 * electionTimeoutMs);
-  cluster.propose(n1, "after");
+  cluster.proposeFor(n3, n1, "after");
   cluster.settle();
   assert.equal(cluster.at(n3).alive.status().applied, 12);
 });

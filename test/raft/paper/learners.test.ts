@@ -82,7 +82,7 @@ test("Learner §4.2.1: one that is slow or gone holds up no other", () => {
   const cluster = ledCluster({ configuration });
   cluster.crash(n4);
   cluster.heldDisks.add(n5);
-  cluster.propose(n1, "a");
+  cluster.proposeFor(n2, n1, "a");
   cluster.settle();
   assert.equal(cluster.at(n2).alive.status().applied, 2);
 });
