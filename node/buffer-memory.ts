@@ -1,5 +1,5 @@
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { type Clock, repeatedly } from "./base/clock.ts";
+import { type Clock, untilBeat } from "./base/clock.ts";
 
 /**
  * Makes V8 count buffers and heap against one limit. By default it collects garbage in the whole heap for every 64 MiB of new
@@ -17,17 +17,25 @@ const plentyBytes = 160 << 20;
 /** How much of its usual allowance V8 then uses before it collects. */
 const soonerPercent = 30;
 const lookEveryMs = 250;
+/** While there are few buffers, and they have changed by less than `steadyBytes`. */
+const idleLookEveryMs = 1000;
+const steadyBytes = 256 << 10;
 
 /**
  * Has V8 begin to collect sooner while there are many buffers: on a busy machine it otherwise ends so late that memory use
  * doubles. Collection stays incremental, since a pause for a full one could cost a leader its place. The result ends it.
  */
 export function collectBuffersInTime(clock: Clock): () => void {
-  let areMany = false;
-  return repeatedly(clock, lookEveryMs, () => {
-    const areManyNow = getHeapStatistics().external_memory >= plentyBytes;
-    if (areManyNow === areMany) return;
-    areMany = areManyNow;
-    setFlagsFromString(`--incremental-marking-hard-trigger=${areMany ? soonerPercent : 0}`);
-  });
+  let lastBytes = 0;
+  let cancel = clock.after(lookEveryMs, look);
+  function look(): void {
+    const bytes = getHeapStatistics().external_memory;
+    const areMany = bytes >= plentyBytes;
+    if (areMany !== lastBytes >= plentyBytes)
+      setFlagsFromString(`--incremental-marking-hard-trigger=${areMany ? soonerPercent : 0}`);
+    const isIdle = !areMany && Math.abs(bytes - lastBytes) < steadyBytes;
+    lastBytes = bytes;
+    cancel = clock.after(untilBeat(clock, isIdle ? idleLookEveryMs : lookEveryMs), look);
+  }
+  return () => cancel();
 }

@@ -95,7 +95,7 @@ export async function joinGroup(
         } else {
           gossip.heardFrom(from);
           // The peer first reports what it knows of this node, whose directory may be an older copy that must not vote.
-          if (gossip.of(from) === undefined || late.isForeign) return;
+          if (!gossip.hasStatusOf(from) || late.isForeign) return;
           if (frame.type === "raft" && frame.message.type === "read-index-request") clients.waitElsewhere();
           replicated.receive(from, frame);
         }
@@ -112,7 +112,7 @@ export async function joinGroup(
   const reports = new LastReports(replicated);
   /** The error if a peer's status shows that this node's data directory, or those of the others, are older copies. */
   const problemBy = (peer: NodeId, { heardReport, heardPromises }: NodeStatus): DepositoError | undefined => {
-    const hasForgotten = gossip.of(peer) === undefined && promises.areMoreIn(heardPromises);
+    const hasForgotten = !gossip.hasStatusOf(peer) && promises.areMoreIn(heardPromises);
     if (hasForgotten || replicated.ownStart.isOlderThan(heardReport, replicated.life)) {
       if (!late.isForeign) directory.refuse().catch(fatal);
       return olderCopyError(own.id);
@@ -123,8 +123,8 @@ export async function joinGroup(
     // Sends nothing more, so that the peers' memory of this node also refuses its next start.
     if (late.isForeign) return;
     const heard = gossip.of(to)?.status;
-    const memory = { heardReport: reports.of(to), heardPromises: heard?.promises };
-    streams.send(to, { type: "status", status: { ...status, ...memory, promises: heard && promises.made } });
+    const memory = { heardReport: reports.of(to), heardPromises: heard?.promises, promises: heard && promises.made };
+    streams.send(to, { type: "status", status: Object.assign(memory, status) });
   };
   resources.defer(() => streams.close());
   late.replicated = replicated;
@@ -160,8 +160,7 @@ export async function joinGroup(
   rosters.start();
   resources.defer(
     repeatedly(clock, statusEveryMs, () => {
-      const status = ownStatus(context, replicated, disk);
-      for (const { id } of members.peers()) tell(status, id);
+      for (const { id } of members.peers()) tell(gossip.own, id);
     }),
   );
   return { replicated, gossip, streams };
@@ -175,6 +174,7 @@ function ownStatus(
 ): NodeStatus {
   const { term, last, applied, lostPromises } = replicated.raft();
   const freeBytes = disk.freeBytes();
+  const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(own.id));
   return {
     node: own.id,
     build: { version, level: environment.level },
@@ -185,7 +185,9 @@ function ownStatus(
     match: last.index,
     applied,
     lostPromises,
-    ...diskUsage(disk.blobs, replicated.totals().nodes.get(own.id)),
+    files,
+    bytes,
+    isCounted,
     isCompared: late.isCompared,
     freeBytes,
     takesBytes: freeBytes >= config.limits.minFreeBytes && !replicated.isInstalling,

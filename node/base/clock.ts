@@ -18,11 +18,25 @@ export type Random = () => number;
 /** 25 days. Node takes a longer time for a millisecond. */
 const longestTimerMs = 2 ** 31 - 1;
 
+const systemBeatMs = 250;
+const secondMs = 1000;
+/** Puts the beats on those of the wall clock, so that an idle node handles its own timers and its peers' messages in one wake-up. */
+const phaseMs = performance.timeOrigin % secondMs;
+/** Timers that are due within this time after a beat share one timer of Node. */
+const beatLengthMs = 2;
+/** A shared timer stays until it is due, even if all its tasks are cancelled. */
+const longestSharedMs = 10_000;
+const tasksByBeat = new Map<number, Set<{ readonly task: () => void }>>();
+
 export const systemClock: Clock = {
-  beatMs: 250,
-  monotonicMs: () => performance.now(),
+  beatMs: systemBeatMs,
+  monotonicMs: () => performance.now() + phaseMs,
   wallMs: () => Date.now(),
   after(delayMs, task) {
+    const nowMs = performance.now() + phaseMs;
+    const beat = Math.floor((nowMs + delayMs) / systemBeatMs) * systemBeatMs;
+    if (beat > nowMs && nowMs + delayMs < beat + beatLengthMs && delayMs <= longestSharedMs)
+      return onBeat(beat, nowMs, task);
     const timer = setTimeout(task, Math.min(delayMs, longestTimerMs));
     timer.unref();
     return () => clearTimeout(timer);
@@ -32,17 +46,40 @@ export const systemClock: Clock = {
   },
 };
 
-/** The time until the beat that is next to `delayMs` from now, for work that need not be exact. */
+function onBeat(beat: number, nowMs: number, task: () => void): () => void {
+  const tasks = tasksByBeat.get(beat) ?? new Set();
+  if (!tasksByBeat.has(beat)) {
+    tasksByBeat.set(beat, tasks);
+    const runAll = (): void => {
+      tasksByBeat.delete(beat);
+      for (const each of tasks) each.task();
+    };
+    setTimeout(runAll, Math.ceil(beat + beatLengthMs - nowMs)).unref();
+  }
+  const entry = { task };
+  tasks.add(entry);
+  return () => void tasks.delete(entry);
+}
+
+/**
+ * The time until the beat that is next to `delayMs` from now, for work that need not be exact. Work that comes once a second or
+ * less often falls on whole seconds.
+ */
 export function untilBeat(clock: Clock, delayMs: number): number {
   const { beatMs } = clock;
-  if (beatMs === undefined || delayMs < beatMs) return delayMs;
+  return untilMultiple(clock, delayMs, beatMs !== undefined && delayMs >= secondMs ? secondMs : beatMs);
+}
+
+function untilMultiple(clock: Clock, delayMs: number, stepMs: number | undefined): number {
+  if (stepMs === undefined || delayMs < stepMs) return delayMs;
   const nowMs = clock.monotonicMs();
-  return Math.ceil(Math.round((nowMs + delayMs) / beatMs) * beatMs - nowMs);
+  return Math.ceil(Math.round((nowMs + delayMs) / stepMs) * stepMs - nowMs);
 }
 
 /** Calls `task` about every `everyMs`, the first time after that long; the result ends it. */
 export function repeatedly(clock: Clock, everyMs: number, task: () => void): () => void {
-  let cancel = clock.after(untilBeat(clock, everyMs), again);
+  // The first wait is often a time limit, which must not be off by half a second.
+  let cancel = clock.after(untilMultiple(clock, everyMs, clock.beatMs), again);
   function again(): void {
     cancel = clock.after(untilBeat(clock, everyMs), again);
     task();

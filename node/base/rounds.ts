@@ -1,4 +1,3 @@
-import { pause } from "./aborting.ts";
 import { type Clock, untilBeat } from "./clock.ts";
 import { DepositoError } from "./errors.ts";
 
@@ -17,32 +16,34 @@ export class Rounds {
   readonly #options: RoundsOptions;
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
+  #cancelRest: (() => void) | undefined;
 
   constructor(options: RoundsOptions) {
     this.#options = options;
   }
 
   start(): void {
-    this.#running = this.#run().catch((error: unknown) => {
-      if (!this.#stopping.signal.aborted) this.#options.onFatal(error);
-    });
+    if (!this.#stopping.signal.aborted) this.#running = this.#run();
   }
 
   /** Aborts the round under way, and resolves when it has ended. */
   async close(): Promise<void> {
     this.#stopping.abort(new DepositoError("no-quorum", "this node is stopping"));
+    this.#cancelRest?.();
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    const { clock, round, onFailure } = this.#options;
+    const { clock, round, onFailure, onFatal } = this.#options;
     const { signal } = this.#stopping;
-    while (!signal.aborted) {
+    try {
       const restMs = await round(signal).catch((error: unknown) => {
         if (signal.aborted || !(error instanceof DepositoError)) throw error;
         return onFailure(error);
       });
-      await pause(clock, untilBeat(clock, restMs), signal);
+      if (!signal.aborted) this.#cancelRest = clock.after(untilBeat(clock, restMs), () => this.start());
+    } catch (error) {
+      if (!signal.aborted) onFatal(error);
     }
   }
 }

@@ -115,7 +115,7 @@ export class ConsensusDriver {
     try {
       const effects = this.#core.step(this.#options.clock.monotonicMs(), input);
       this.#carryOut(effects);
-      if (this.#rounds.isUnderWay) this.#rounds.committed(this.#core.status().commitIndex);
+      this.#rounds.committed(effects.commitIndex);
       return effects;
     } catch (error) {
       this.#fail(error);
@@ -275,14 +275,17 @@ export class ConsensusDriver {
       return;
     }
     const nowMs = clock.monotonicMs();
-    const delayMs = Math.max(0, Math.ceil(atMs - nowMs));
+    // A far deadline has usually moved by then, which is cheapest to find out on a beat.
+    const { beatMs = Number.POSITIVE_INFINITY } = clock;
+    const wakeMs = atMs - nowMs > beatMs ? atMs - (atMs % beatMs) : atMs;
+    const delayMs = Math.max(0, Math.ceil(wakeMs - nowMs));
     const cancel = clock.after(delayMs, () => {
       this.#timer = undefined;
       // Timers come before the network: after a pause, what has arrived meanwhile must not be taken for silence.
       if (clock.monotonicMs() - nowMs - delayMs >= pauseMs) clock.soon(() => this.#tickIfDue());
       else this.#tickIfDue();
     });
-    this.#timer = { atMs, cancel };
+    this.#timer = { atMs: wakeMs, cancel };
   }
 
   #tickIfDue(): void {

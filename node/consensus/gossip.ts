@@ -9,9 +9,9 @@ const aliveMs = 2500;
 const ownStatusMs = 20;
 
 interface Heard {
-  readonly status: NodeStatus | undefined;
-  readonly seenMs: number;
-  readonly seenWallMs: number;
+  status: NodeStatus | undefined;
+  seenMs: number;
+  seenWallMs: number;
 }
 
 export interface GossipTableOptions {
@@ -37,18 +37,26 @@ export class GossipTable implements Gossip {
   /** Any frame from a peer shows that it runs. */
   heardFrom(node: NodeId, status?: NodeStatus): void {
     const { clock } = this.#options;
-    const former = this.#heard.get(node)?.status;
-    this.#heard.set(node, {
-      // After a start a node does not report its promises before its peers have told it the former ones.
-      status: status === undefined ? former : { ...status, promises: status.promises ?? former?.promises },
-      seenMs: clock.monotonicMs(),
-      seenWallMs: clock.wallMs(),
-    });
+    let heard = this.#heard.get(node);
+    if (heard === undefined) {
+      heard = { status: undefined, seenMs: 0, seenWallMs: 0 };
+      this.#heard.set(node, heard);
+    }
+    heard.seenMs = clock.monotonicMs();
+    heard.seenWallMs = clock.wallMs();
+    if (status === undefined) return;
+    // After a start a node does not report its promises before its peers have told it the former ones.
+    heard.status = status.promises === undefined ? { ...status, promises: heard.status?.promises } : status;
+  }
+
+  /** Whether a status of this peer has arrived since this node started. */
+  hasStatusOf(peer: NodeId): boolean {
+    return this.#heard.get(peer)?.status !== undefined;
   }
 
   of(node: NodeId): ReturnType<Gossip["of"]> {
     const { self, clock } = this.#options;
-    if (node === self) return { status: this.#own(), lastSeenWallMs: clock.wallMs(), alive: true };
+    if (node === self) return { status: this.own, lastSeenWallMs: clock.wallMs(), alive: true };
     const heard = this.#heard.get(node);
     if (heard?.status === undefined) return undefined;
     return { status: heard.status, lastSeenWallMs: heard.seenWallMs, alive: !this.isSilent(node) };
@@ -62,7 +70,8 @@ export class GossipTable implements Gossip {
     return clock.monotonicMs() - (heard?.seenMs ?? this.#beganMs) >= aliveMs;
   }
 
-  #own(): NodeStatus {
+  /** This node's status, at most `ownStatusMs` old. */
+  get own(): NodeStatus {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#latest === undefined || nowMs - this.#latest.atMs >= ownStatusMs)
       this.#latest = { status: this.#options.ownStatus(), atMs: nowMs };

@@ -73,7 +73,7 @@ export function createReplicationMetrics(metrics: Metrics | undefined, shown: Re
   return {
     leadershipChanged: (change) => counted.leadershipChanged(change),
     ...countSnapshots(meter),
-    report: () => ({ ...reportOf(shown), syncs: syncs.summary, elections: { ...counted.elections } }),
+    report: () => reportOf(shown, syncs.summary, { ...counted.elections }),
     logSynced(durationMs, entries) {
       syncs.add(durationMs);
       syncSeconds.observe(durationMs / 1000);
@@ -87,13 +87,19 @@ export function createReplicationMetrics(metrics: Metrics | undefined, shown: Re
   };
 }
 
-function reportOf(shown: ReplicationGauges): Omit<ConsensusReport, "syncs" | "elections"> {
+function reportOf(
+  shown: ReplicationGauges,
+  syncs: ConsensusReport["syncs"],
+  elections: ConsensusReport["elections"],
+): ConsensusReport {
   const { role, commitIndex, progress } = shown.raft();
   const { entries, sizeBytes } = shown.log();
   return {
     role,
     commitIndex,
     log: { entries, sizeBytes },
+    syncs,
+    elections,
     snapshots: { serving: shown.snapshotsServed(), installing: shown.isInstalling() },
     queues: {
       proposals: shown.proposals().count,
@@ -135,14 +141,21 @@ const keptCount = 64;
 export class RecentDurations {
   readonly #durationsMs: number[] = [];
   #next = 0;
+  #summary: ConsensusReport["syncs"] | undefined;
 
   add(durationMs: number): void {
     this.#durationsMs[this.#next] = durationMs;
     this.#next = (this.#next + 1) % keptCount;
+    this.#summary = undefined;
   }
 
   /** Of the last 64, to hundredths of a millisecond; zeros before the first. */
-  get summary(): { readonly meanMs: number; readonly longestMs: number } {
+  get summary(): ConsensusReport["syncs"] {
+    this.#summary ??= this.#summarise();
+    return this.#summary;
+  }
+
+  #summarise(): ConsensusReport["syncs"] {
     const count = this.#durationsMs.length;
     const sumMs = this.#durationsMs.reduce((sum, durationMs) => sum + durationMs, 0);
     return {

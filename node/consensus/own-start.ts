@@ -47,7 +47,7 @@ export class OwnStart {
 export class LastReports {
   readonly #group: Pick<Replication, "catalog" | "applied">;
   /** Kept for the time without a catalog: without the last report an older copy of a data directory could vote. */
-  readonly #known = new Map<NodeId, HeardReport | undefined>();
+  readonly #known = new Map<NodeId, { readonly applied: LogIndex; readonly report: HeardReport | undefined }>();
 
   constructor(group: Pick<Replication, "catalog" | "applied">) {
     this.#group = group;
@@ -56,13 +56,15 @@ export class LastReports {
   of(node: NodeId): HeardReport | undefined {
     try {
       const { catalog, applied } = this.#group;
-      const last = readLastReport(catalog, node);
-      this.#known.set(node, last && { life: last.life, position: last.position, applied });
+      if (this.#known.get(node)?.applied !== applied) {
+        const last = readLastReport(catalog, node);
+        this.#known.set(node, { applied, report: last && { life: last.life, position: last.position, applied } });
+      }
     } catch (error) {
       // It was found damaged, or is closed already.
       if (!(error instanceof DepositoError)) throw error;
     }
-    return this.#known.get(node);
+    return this.#known.get(node)?.report;
   }
 }
 

@@ -39,10 +39,6 @@ export class ProposalRounds {
     this.#append = append;
   }
 
-  get isUnderWay(): boolean {
-    return this.#underWay !== undefined;
-  }
-
   /** Commands for this round or the next. */
   add(commands: readonly Uint8Array[], proposer: NodeId): void {
     if (!this.#proposers.includes(proposer)) this.#proposers.push(proposer);

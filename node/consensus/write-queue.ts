@@ -41,11 +41,12 @@ export class WriteQueue {
   push(effects: Pick<Effects, "hardState" | "append" | "commitIndex" | "messagesAfterSync">): boolean {
     const { hardState, append, commitIndex, messagesAfterSync } = effects;
     const isWritten = hardState !== undefined || append.length > 0;
+    if (!isWritten && messagesAfterSync.length === 0) return false;
     // While the disk hangs, the same answer to each heartbeat would pile up here.
     const messages = messagesAfterSync.filter((each) => isWritten || !this.#hasWaiting(each));
     if (!isWritten && messages.length === 0) return false;
     // The commit index alone is not worth a write.
-    const known = hardState !== undefined || append.length > 0 ? commitIndex : undefined;
+    const known = isWritten ? commitIndex : undefined;
     this.#waiting.push({ hardState, append: [...append], commitIndex: known, messages });
     this.#count(append, 1);
     return true;

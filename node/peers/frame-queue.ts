@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import { sizeOfAll } from "../base/chunks.ts";
+import { invariant } from "../base/invariant.ts";
 import { type EncodedFrame, encodeFrame, inParts } from "./frames.ts";
 import type { LinkWindow } from "./link-window.ts";
 
@@ -10,6 +11,8 @@ export interface FrameQueueOptions {
   readonly window?: LinkWindow | undefined;
   /** Whether the other end puts frames together that come in parts. */
   readonly takesParts?: boolean | undefined;
+  /** `written` is never called, so writes need no callback, which costs a tick each. */
+  readonly isFireAndForget?: boolean | undefined;
   /** The kernel has taken more, after what was added had to wait for it. */
   readonly onLeft?: (() => void) | undefined;
 }
@@ -37,10 +40,12 @@ export class FrameQueue {
   #isAsking = false;
   #isGone: boolean;
   readonly #onWritten: (() => void)[] = [];
+  readonly #onWrite: (() => void) | undefined;
 
   constructor(socket: Duplex, options: FrameQueueOptions = {}) {
     this.#socket = socket;
     this.#options = options;
+    this.#onWrite = options.isFireAndForget === true ? undefined : () => this.#tellWritten();
     // Read when the event comes, because repeated writes would delay it.
     this.#isGone = socket.closed;
     socket.on("close", () => {
@@ -88,6 +93,7 @@ export class FrameQueue {
 
   /** Resolves once the kernel has all that was added, or the connection is gone. */
   written(): Promise<void> {
+    invariant(this.#onWrite !== undefined, () => "this queue does not track its writes");
     return new Promise((resolve) => {
       this.#onWritten.push(resolve);
       this.#tellWritten();
@@ -95,6 +101,7 @@ export class FrameQueue {
   }
 
   #tellWritten(): void {
+    if (this.#onWritten.length === 0) return;
     if (!this.#isGone && (this.#socket.destroyed || this.#isFlushDue || this.queuedBytes > 0)) return;
     for (const resolve of this.#onWritten.splice(0)) resolve();
   }
@@ -138,14 +145,14 @@ export class FrameQueue {
   }
 
   #write(parts: readonly Uint8Array[]): void {
-    const onWritten = () => this.#tellWritten();
-    if (sizeOfAll(parts) <= joinUpToBytes) {
-      this.#socket.write(parts.length === 1 ? parts[0] : Buffer.concat(parts), onWritten);
+    const sizeBytes = sizeOfAll(parts);
+    if (sizeBytes <= joinUpToBytes) {
+      this.#socket.write(parts.length === 1 ? parts[0] : Buffer.concat(parts, sizeBytes), this.#onWrite);
       return;
     }
     this.#socket.cork();
     for (const part of parts.slice(0, -1)) this.#socket.write(part);
-    this.#socket.write(parts.at(-1), onWritten);
+    this.#socket.write(parts.at(-1), this.#onWrite);
     this.#socket.uncork();
   }
 }

@@ -10,6 +10,7 @@ import { joined } from "../base/passing-bytes.ts";
  *   1 raft, 2 proposals, 3 status, 4 ping, 5 pong         between streams (`stream-frames.ts`)
  *   6 call, 7 piece, 8 working, 9 answer, 10 refusal      of calls (`exchange.ts`)
  *   11 part                                               of a large frame, so that urgent ones can come between
+ *   12 status-update                                      in place of a status that has hardly changed (`status-updates.ts`)
  *
  * Frames of other types are of a newer node, and passed over.
  */
@@ -25,6 +26,7 @@ export const frameTypes = {
   answer: 9,
   refusal: 10,
   part: 11,
+  "status-update": 12,
 } as const;
 
 export interface Frame {

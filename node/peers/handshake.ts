@@ -23,13 +23,19 @@ import type { PeerDirectory } from "./types.ts";
  *     │  proof over all of it                            ────►  wrong: closed. Right: frames (`frames.ts`)
  *
  * Each message is u32 length of the rest │ 32 bytes proof │ JSON, to which later versions may add fields. The acceptor answers
- * with the highest version that both speak. Version 2 puts frames together that come in parts.
+ * with the highest version that both speak. Version 2 puts frames together that come in parts, version 3 takes status
+ * updates.
  */
-export const wireVersion = 2;
+export const wireVersion = 3;
 
 /** Whether the other end of a connection in this `version` puts frames together that come in parts. */
 export function takesParts(version: number): boolean {
   return version >= 2;
+}
+
+/** Whether the other end of a connection in this `version` understands a status update. */
+export function takesStatusUpdates(version: number): boolean {
+  return version >= 3;
 }
 
 /** A connection whose two ends have authenticated each other. */

@@ -6,10 +6,13 @@ import type { Metrics } from "../base/metrics.ts";
 import type { Address } from "../catalog/types.ts";
 import type { GroupSecrets } from "./encryption.ts";
 import { frameTypes } from "./frames.ts";
-import { type Connection, type Dialed, socketErrorCode, takesParts } from "./handshake.ts";
+import { type Connection, type Dialed, socketErrorCode, takesParts, takesStatusUpdates } from "./handshake.ts";
 import { SocketLine } from "./line.ts";
 import { LinkWindow } from "./link-window.ts";
-import { encodeStreamFrame, laneOf } from "./stream-frames.ts";
+import { PingSchedule } from "./ping-schedule.ts";
+import type { NodeStatus } from "./status.ts";
+import { fingerprintOf, updateOf } from "./status-updates.ts";
+import { encodeStreamFrame, laneOf, type StreamFrame } from "./stream-frames.ts";
 import type { PeerDirectory, PeerFrame, PeerStreamEvents } from "./types.ts";
 
 export interface PeerStreamsOptions extends GroupSecrets {
@@ -40,6 +43,14 @@ export interface StreamTiming {
   readonly bulkMs: number;
 }
 
+interface OpenConnection {
+  readonly line: SocketLine;
+  readonly sinceMs: number;
+  readonly version: number;
+  /** Of the last whole status that was queued on it. */
+  statusFingerprint: string | undefined;
+}
+
 /**
  * This node's own stream to one peer: dialed again whenever it is gone.
  *
@@ -50,12 +61,12 @@ export class OutgoingStream {
   readonly #peer: NodeId;
   readonly #context: StreamContext;
   readonly #closing = new AbortController();
-  #connection: { readonly line: SocketLine; readonly sinceMs: number } | undefined;
+  #connection: OpenConnection | undefined;
   #waitMs = firstWaitMs;
   #cancelTimer: () => void = () => {};
   /** Where the peer was last found. */
   #foundAt: Address | undefined;
-  #unanswered = 0;
+  #pings: PingSchedule;
   /** Refusals in a row, by the peer or by this node. */
   #refusals = 0;
   /** Since when no stream could be opened, and whether the log says so. */
@@ -64,6 +75,7 @@ export class OutgoingStream {
   constructor(peer: NodeId, context: StreamContext) {
     this.#peer = peer;
     this.#context = context;
+    this.#pings = new PingSchedule(context.timing.maxUnansweredPings);
     this.#dial();
   }
 
@@ -77,7 +89,16 @@ export class OutgoingStream {
   }
 
   send(frame: PeerFrame): boolean {
-    return this.#connection?.line.queue.offer(encodeStreamFrame(frame), laneOf(frame)) ?? false;
+    const connection = this.#connection;
+    if (connection === undefined) return false;
+    if (!isRoutine(frame)) this.#pings.used();
+    const mayUpdate = frame.type === "status" && takesStatusUpdates(connection.version);
+    return mayUpdate ? offerStatus(connection, frame.status) : offer(connection, frame);
+  }
+
+  /** A frame has arrived on the peer's own stream. */
+  peerHeard(): void {
+    this.#pings.peerHeard();
   }
 
   /** Ends the stream for good, without an event. */
@@ -102,15 +123,20 @@ export class OutgoingStream {
     const { events, clock, logger, timing, maxQueuedBytes } = this.#context;
     if (this.#closing.signal.aborted) return void socket.destroy();
     const window = new LinkWindow(clock, timing.bulkMs);
-    const line = new SocketLine(socket, { maxQueuedBytes, window, takesParts: takesParts(version) });
-    this.#connection = { line, sinceMs: clock.monotonicMs() };
+    const line = new SocketLine(socket, {
+      maxQueuedBytes,
+      window,
+      takesParts: takesParts(version),
+      isFireAndForget: true,
+    });
+    this.#connection = { line, sinceMs: clock.monotonicMs(), version, statusFingerprint: undefined };
     this.#foundAt = address;
-    this.#unanswered = 0;
+    this.#pings = new PingSchedule(timing.maxUnansweredPings);
     this.#refusals = 0;
     line.listen({
       // Whatever it says shows that the peer answers.
       frame: ({ type }) => {
-        this.#unanswered = 0;
+        this.#pings.answered();
         if (type === frameTypes.pong) line.queue.ponged();
       },
       closed: () => this.#lost(),
@@ -123,22 +149,20 @@ export class OutgoingStream {
     events.connected(this.#peer);
   }
 
-  /**
-   * Finds out whether the peer still answers. Pings are counted, not timed, so that a pause of this process does not
-   * count against it.
-   */
+  /** Finds out whether the peer still answers. */
   #ping(): void {
     const { clock, timing, logger, events, onPing } = this.#context;
     this.#cancelTimer = repeatedly(clock, timing.pingMs, () => {
       if (this.#connection === undefined) return;
-      if (this.#unanswered >= timing.maxUnansweredPings) {
+      const action = this.#pings.tick();
+      if (action === "skip") return;
+      if (action === "give-up") {
         logger.warn({ peer: this.#peer }, "stream is silent: dialing anew");
         this.#connection.line.close();
         events.silent(this.#peer);
         this.#lost();
         return;
       }
-      this.#unanswered += 1;
       this.#connection.line.queue.ping();
       onPing(this.#peer);
     });
@@ -188,6 +212,25 @@ export class OutgoingStream {
   #dialAfter(delayMs: number): void {
     this.#cancelTimer = this.#context.clock.after(delayMs, () => this.#dial());
   }
+}
+
+/** Whether an idle cluster sends such frames. */
+function isRoutine(frame: PeerFrame): boolean {
+  if (frame.type !== "raft") return frame.type === "status";
+  return frame.message.type === "heartbeat-request" || frame.message.type === "heartbeat-response";
+}
+
+function offer({ line }: OpenConnection, frame: StreamFrame): boolean {
+  return line.queue.offer(encodeStreamFrame(frame), laneOf(frame));
+}
+
+function offerStatus(connection: OpenConnection, status: NodeStatus): boolean {
+  const fingerprint = fingerprintOf(status);
+  if (fingerprint === connection.statusFingerprint)
+    return offer(connection, { type: "status-update", update: updateOf(status) });
+  const isQueued = offer(connection, { type: "status", status });
+  if (isQueued) connection.statusFingerprint = fingerprint;
+  return isQueued;
 }
 
 const firstWaitMs = 20;

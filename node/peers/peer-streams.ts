@@ -2,11 +2,13 @@ import type { Duplex } from "node:stream";
 import { repeatedly, untilBeat } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import { type Metrics, meterOf } from "../base/metrics.ts";
-import { encodeFrame } from "./frames.ts";
+import { encodeFrame, frameTypes } from "./frames.ts";
 import { dial, handshakeOf } from "./handshake.ts";
 import { SocketLine } from "./line.ts";
 import type { Caller } from "./membership.ts";
 import { OutgoingStream, type PeerStreamsOptions, type StreamContext, type StreamTiming } from "./outgoing-stream.ts";
+import type { NodeStatus } from "./status.ts";
+import { updated } from "./status-updates.ts";
 import { decodeStreamFrame, encodeStreamFrame, type ReceivedFrame } from "./stream-frames.ts";
 import type { PeerFrame, PeerStreams } from "./types.ts";
 
@@ -22,12 +24,22 @@ export interface AcceptingPeerStreams extends PeerStreams {
   accept(socket: Duplex, caller: Caller): void;
 }
 
+type FrameCounts = Record<"sent" | "pings" | "dropped", number>;
+
+interface Incoming {
+  readonly peer: NodeId;
+  readonly line: SocketLine;
+  /** What a status update on this connection refers to. */
+  status: NodeStatus | undefined;
+}
+
 /** Starts dialing every peer at once, and goes on until closed. */
 export class DialedPeerStreams implements AcceptingPeerStreams {
   readonly #context: StreamContext;
   readonly #outgoing = new Map<NodeId, OutgoingStream>();
   readonly #incoming = new Map<NodeId, SocketLine>();
-  readonly #counters: ReturnType<typeof streamCounters> | undefined;
+  /** Plain numbers, because a counter of prom-client hashes its labels for every frame. */
+  readonly #counts = new Map<NodeId, FrameCounts>();
   #cancelRefresh: () => void = () => {};
   #closed = false;
 
@@ -36,15 +48,15 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
     timing: StreamTiming = streamTiming,
     dial: StreamContext["dial"] = dialing(options, timing),
   ) {
-    const onPing = (peer: NodeId) => this.#counters?.pings.inc({ peer });
+    const onPing = (peer: NodeId) => void (this.#countsOf(peer).pings += 1);
     this.#context = { ...options, dial, timing, onPing };
-    this.#counters = options.metrics && streamCounters(options.metrics, () => this.#outgoing);
+    showStreams(options.metrics, this.#outgoing, this.#counts);
     this.#refresh();
   }
 
   send(to: NodeId, frame: PeerFrame): boolean {
     const sent = this.#outgoing.get(to)?.send(frame) ?? false;
-    this.#counters?.[sent ? "sent" : "dropped"].inc({ peer: to });
+    this.#countsOf(to)[sent ? "sent" : "dropped"] += 1;
     return sent;
   }
 
@@ -59,13 +71,14 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
   accept(socket: Duplex, caller: Caller): void {
     const { directory, logger, timing, clock } = this.#context;
     const { nodeId: peer, incarnation } = caller;
-    const line = new SocketLine(socket, { maxQueuedBytes: maxAnswerBytes });
+    const line = new SocketLine(socket, { maxQueuedBytes: maxAnswerBytes, isFireAndForget: true });
     if (this.#closed) return line.close();
     // The peer dials again because it has lost its former stream.
     this.#incoming.get(peer)?.close();
     this.#incoming.set(peer, line);
     let heardMs = clock.monotonicMs();
     let answeredMs = heardMs;
+    const incoming: Incoming = { peer, line, status: undefined };
     const forget = () => {
       endWatch();
       if (this.#incoming.get(peer) === line) this.#incoming.delete(peer);
@@ -75,7 +88,7 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
       line.close();
       forget();
     };
-    // The dialer sends pings, so a line that is silent for so long is dead.
+    // The dialer sends statuses or pings, so a line that is silent for so long is dead.
     const silentMs = 2 * timing.pingMs * (timing.maxUnansweredPings + 1);
     const endWatch = repeatedly(clock, silentMs, () => {
       if (clock.monotonicMs() - heardMs >= silentMs) end("it is silent");
@@ -92,7 +105,10 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
         heardMs = clock.monotonicMs();
         // Frames of a removed node must not count for a later incarnation of its id.
         if (!directory.admits(peer, incarnation)) return end("its dialer is no member any more");
-        this.#deliver(peer, decodeStreamFrame(received), line);
+        this.#outgoing.get(peer)?.peerHeard();
+        // Updates must not revive an earlier status if this one cannot be decoded.
+        if (received.type === frameTypes.status) incoming.status = undefined;
+        this.#deliver(incoming, decodeStreamFrame(received));
       },
       closed: forget,
     });
@@ -107,15 +123,36 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
     this.#incoming.clear();
   }
 
-  #deliver(peer: NodeId, frame: ReceivedFrame, line: SocketLine): void {
-    if (frame.type === "ping") {
-      line.queue.offer(encodeStreamFrame({ type: "pong" }), "urgent");
-      return this.#context.onPing(peer);
+  #countsOf(peer: NodeId): FrameCounts {
+    const known = this.#counts.get(peer);
+    if (known !== undefined) return known;
+    const counts = { sent: 0, pings: 0, dropped: 0 };
+    this.#counts.set(peer, counts);
+    return counts;
+  }
+
+  #deliver(incoming: Incoming, frame: ReceivedFrame): void {
+    const { peer, line, status } = incoming;
+    const { events, onPing } = this.#context;
+    switch (frame.type) {
+      case "raft":
+      case "proposals":
+        return events.frame(peer, frame);
+      case "status":
+        if (frame.status.node !== peer) return;
+        incoming.status = frame.status;
+        return events.frame(peer, frame);
+      case "status-update":
+        if (status !== undefined) events.frame(peer, { type: "status", status: updated(status, frame.update) });
+        return;
+      case "ping":
+        line.queue.offer(encodeStreamFrame({ type: "pong" }), "urgent");
+        return onPing(peer);
+      // No node of today sends these here, so they can only mean something to a newer one.
+      case "pong":
+      case "unknown":
+        return;
     }
-    // No node of today sends the others here, so they can only mean something to a newer one.
-    const isNewer = frame.type === "unknown" || frame.type === "pong";
-    if (isNewer || (frame.type === "status" && frame.status.node !== peer)) return;
-    this.#context.events.frame(peer, frame);
   }
 
   /** Follows the directory: streams to new peers begin, those to former ones end. */
@@ -140,25 +177,31 @@ function dialing(options: PeerStreamsOptions, { handshakeMs }: StreamTiming): St
   return (dialed) => dial(handshake, dialed);
 }
 
-function streamCounters(registry: Metrics, outgoing: () => ReadonlyMap<NodeId, OutgoingStream>) {
-  const { counter, showEach } = meterOf(registry);
+function showStreams(
+  registry: Metrics | undefined,
+  outgoing: ReadonlyMap<NodeId, OutgoingStream>,
+  counts: ReadonlyMap<NodeId, FrameCounts>,
+): void {
+  const { countEach, showEach } = meterOf(registry);
   const show = (name: string, help: string, valueOf: (stream: OutgoingStream) => number) =>
-    showEach(name, help, ["peer"], () => Array.from(outgoing(), ([peer, stream]) => [{ peer }, valueOf(stream)]));
+    showEach(name, help, ["peer"], () => Array.from(outgoing, ([peer, stream]) => [{ peer }, valueOf(stream)]));
+  const count = (name: string, help: string, kind: keyof FrameCounts) =>
+    countEach(name, help, ["peer"], () =>
+      [...counts].flatMap(([peer, each]) => (each[kind] === 0 ? [] : [[{ peer }, each[kind]] as const])),
+    );
   show("deposito_peer_connected", "1 while this node's stream to the peer is open", (to) => (to.isConnected ? 1 : 0));
   show(
     "deposito_peer_queue_bytes",
     "bytes of frames for the peer that its connection has not taken yet",
     (to) => to.queuedBytes,
   );
-  return {
-    sent: counter("deposito_peer_frames_sent_total", "frames queued for the peer, without pings", ["peer"]),
-    pings: counter("deposito_peer_pings_sent_total", "pings queued for the peer, and answers to its own", ["peer"]),
-    dropped: counter(
-      "deposito_peer_frames_dropped_total",
-      "frames dropped: no stream to the peer, or too much waiting for it",
-      ["peer"],
-    ),
-  };
+  count("deposito_peer_frames_sent_total", "frames queued for the peer, without pings", "sent");
+  count("deposito_peer_pings_sent_total", "pings queued for the peer, and answers to its own", "pings");
+  count(
+    "deposito_peer_frames_dropped_total",
+    "frames dropped: no stream to the peer, or too much waiting for it",
+    "dropped",
+  );
 }
 
 const streamTiming: StreamTiming = { handshakeMs: 10_000, pingMs: 1_000, maxUnansweredPings: 2, bulkMs: 60 };

@@ -3,10 +3,15 @@ import type { Lane } from "./frame-queue.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "./frames.ts";
 import { decodeRaftMessage, encodeRaftMessage } from "./raft-codec.ts";
 import { decodeStatus, encodeStatus } from "./status.ts";
+import { decodeStatusUpdate, encodeStatusUpdate, type StatusUpdate } from "./status-updates.ts";
 import type { PeerFrame } from "./types.ts";
 
 /** The frames of streams; pings and pongs distinguish a quiet connection from a dead one. */
-export type StreamFrame = PeerFrame | { readonly type: "ping" } | { readonly type: "pong" };
+export type StreamFrame =
+  | PeerFrame
+  | { readonly type: "status-update"; readonly update: StatusUpdate }
+  | { readonly type: "ping" }
+  | { readonly type: "pong" };
 
 /** `proposals`: u32 count, count × (u32 length, bytes). */
 export function encodeStreamFrame(frame: StreamFrame): EncodedFrame {
@@ -20,6 +25,8 @@ export function encodeStreamFrame(frame: StreamFrame): EncodedFrame {
     }
     case "status":
       return encodeFrame("status", 0, encodeStatus(frame.status));
+    case "status-update":
+      return encodeFrame("status-update", 0, encodeStatusUpdate(frame.update));
     case "ping":
     case "pong":
       return encodeFrame(frame.type, 0);
@@ -47,6 +54,10 @@ function understood({ type: kind, payload }: Frame): StreamFrame | undefined {
     case frameTypes.status: {
       const status = decodeStatus(payload);
       return status && { type: "status", status };
+    }
+    case frameTypes["status-update"]: {
+      const update = decodeStatusUpdate(payload);
+      return update && { type: "status-update", update };
     }
     case frameTypes.ping:
       return { type: "ping" };

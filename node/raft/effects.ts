@@ -51,8 +51,12 @@ export class EffectsDraft {
     readonly committed: readonly Entry[];
     readonly leadership: Leadership | undefined;
   }): Effects {
+    // Field by field: a spread followed by further fields takes V8's slow path, in every step.
     return {
-      ...rest,
+      hardState: rest.hardState,
+      commitIndex: rest.commitIndex,
+      committed: rest.committed,
+      leadership: rest.leadership,
       append: this.#append,
       messages: this.#messages,
       messagesAfterSync: this.#messagesAfterSync,

@@ -1,16 +1,16 @@
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { votersOf } from "./configuration.ts";
+import { endRestIfBusy } from "./heartbeats.ts";
 import { entryBytes } from "./log.ts";
 import { continueChange, endChange, followMembers } from "./membership.ts";
 import { appendOwn } from "./own-entries.ts";
-import type { Progress } from "./progress.ts";
 import { isQuorum, reachedByQuorum } from "./quorum.ts";
 import { type Read, ReadRounds } from "./read-index.ts";
-import { isSettled, restMs, sendAppends, sendCommit, sendHeartbeat } from "./replicate.ts";
-import { becomeFollower, setLeader } from "./roles.ts";
+import { sendAppends, sendCommit, sendHeartbeat } from "./replicate.ts";
+import { setLeader } from "./roles.ts";
 import { commitThrough, type Leading, type RaftState, send } from "./state.ts";
-import { continueTransfer, giveWayIfOutrun } from "./transfer.ts";
+import { continueTransfer } from "./transfer.ts";
 import type { RaftMessage } from "./types.ts";
 
 /** A quorum voted: lead, and append an entry of the own term, without which nothing older may be committed (§8). */
@@ -55,32 +55,6 @@ export function propose(state: RaftState, commands: readonly Uint8Array[], propo
   for (const proposer of proposers) leading.progress.get(proposer)?.awaitCommit(state.log.last.index);
 }
 
-/** Steps down when no quorum has answered for an election timeout, otherwise sends the heartbeats that are due. */
-export function beat(state: RaftState, leading: Leading): void {
-  const { id, electionTimeoutMs: timeoutMs, heartbeatMs } = state.options;
-  const heardMs = (node: NodeId) =>
-    Math.max(leading.electedMs, leading.progress.get(node)?.heardMs ?? Number.NEGATIVE_INFINITY);
-  const isHeard = (node: NodeId) => node === id || state.nowMs - heardMs(node) < timeoutMs;
-  // CheckQuorum (dissertation §6.2): a leader that is cut off must not keep its followers' clients waiting.
-  if (!isQuorum(state.configurations.current, isHeard)) return becomeFollower(state, state.term, undefined);
-  if (leading.transfer !== undefined && state.nowMs >= leading.transfer.deadlineMs) leading.transfer = undefined;
-  giveWayIfOutrun(state, leading);
-  // An answer to a heartbeat must say whether that left after the last append.
-  if ([...leading.progress.values()].some(({ lastAppendRound }) => lastAppendRound === leading.reads.round))
-    leading.reads.count();
-  const all = [...leading.progress];
-  const restsFor = (progress: Progress) =>
-    isSettled(state, leading, progress) && progress.heardMs >= progress.heartbeatMs
-      ? restMs(state.options)
-      : heartbeatMs;
-  // All at the same time, so that this node rests as well.
-  const pauseMs = Math.min(...all.map(([, progress]) => restsFor(progress)));
-  for (const [peer, progress] of all)
-    if (state.nowMs - progress.heartbeatMs + pauseMs > restsFor(progress))
-      sendHeartbeat(state, leading, peer, progress);
-  leading.heartbeatDueMs = state.nowMs + pauseMs;
-}
-
 /** Ends each step of a leader: commits what a quorum has, and sends what is due. */
 export function lead(state: RaftState, leading: Leading): void {
   advanceCommit(state, leading);
@@ -90,15 +64,12 @@ export function lead(state: RaftState, leading: Leading): void {
   for (const [peer, progress] of leading.progress) sendCommit(state, peer, progress);
   continueTransfer(state, leading);
   endChange(state, leading);
-  // What is under way does not wait for a heartbeat that was put off while nothing was.
-  const soonMs = state.nowMs + state.options.heartbeatMs;
-  if (leading.heartbeatDueMs <= soonMs) return;
-  if ([...leading.progress.values()].some((progress) => !isSettled(state, leading, progress)))
-    leading.heartbeatDueMs = soonMs;
+  endRestIfBusy(state, leading);
 }
 
 function advanceCommit(state: RaftState, leading: Leading): void {
   const { options, log, configurations, commitIndex } = state;
+  if (commitIndex === log.last.index) return;
   const matchOf = (node: NodeId): LogIndex =>
     node === options.id ? log.persisted : (leading.progress.get(node)?.matchIndex ?? logIndex(0));
   const reached = logIndex(reachedByQuorum(configurations.current, matchOf));
@@ -135,6 +106,7 @@ function knowsCommitted({ log, commitIndex, term }: RaftState): boolean {
 function advanceReads(state: RaftState, leading: Leading): void {
   const { options, configurations, commitIndex } = state;
   const { reads, progress } = leading;
+  if (!reads.isUnderWay && !reads.isWaiting) return;
   const confirmedBy = (node: NodeId): number =>
     node === options.id ? reads.round : (progress.get(node)?.confirmedRound ?? 0);
   for (;;) {

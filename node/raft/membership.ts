@@ -94,9 +94,9 @@ export function endChange(state: RaftState, leading: Leading): void {
     leading.progress.delete(peer);
   }
   leading.departing = [];
+  if (isVoter(state.configurations.current, state.options.id)) return;
   // A leader without a vote first settles its log, for which it was elected.
-  const hasSettled = state.log.termAt(state.commitIndex) === state.term;
-  if (!hasSettled || isVoter(state.configurations.current, state.options.id)) return;
+  if (state.log.termAt(state.commitIndex) !== state.term) return;
   handOverAtOnce(state, leading);
   becomeFollower(state, state.term, undefined);
 }

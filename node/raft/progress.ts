@@ -29,10 +29,12 @@ export class Progress {
   /** How many appends may be under way: one after a loss, and one more for each that is acknowledged (as TCP's slow start). */
   #window: number;
   readonly catchUp = new CatchUp();
-  /** When the follower was last heard. */
-  heardMs = Number.NEGATIVE_INFINITY;
+  #heardMs = Number.NEGATIVE_INFINITY;
+  #silentSinceMs = Number.NEGATIVE_INFINITY;
   /** When the last heartbeat left for it. */
   heartbeatMs = Number.NEGATIVE_INFINITY;
+  /** When it last got a notice in place of a heartbeat. */
+  noticeMs = Number.NEGATIVE_INFINITY;
   /** The latest read round that the follower has answered. */
   confirmedRound = 0;
   /** The highest commit index the follower can have learned from what was sent. */
@@ -67,6 +69,26 @@ export class Progress {
     return this.#load;
   }
 
+  /** When the follower was last heard. */
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
+  /** When it was first asked for an answer since then; infinite if it was not, as at rest. */
+  get silentSinceMs(): number {
+    return this.#silentSinceMs;
+  }
+
+  heard(nowMs: number): void {
+    this.#heardMs = nowMs;
+    this.#silentSinceMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** A message has left that the follower must answer. */
+  asked(nowMs: number): void {
+    this.#silentSinceMs = Math.min(this.#silentSinceMs, nowMs);
+  }
+
   /** Whether no more entries may be under way; an empty append still may. */
   get isWindowFull(): boolean {
     return this.#state === "probe" ? this.#probing : this.#inflight.length >= this.#window;
@@ -97,6 +119,7 @@ export class Progress {
 
   /** An append of `count` entries from `nextIndex` on has left, after the heartbeat `round`. */
   sent(count: number, nowMs: number, round: number): void {
+    this.asked(nowMs);
     this.#lastAppendMs = nowMs;
     this.#lastAppendRound = round;
     this.nudge = false;
@@ -146,6 +169,7 @@ export class Progress {
 
   /** The connection broke: whatever is under way may be lost. */
   unreachable(): void {
+    this.asked(this.#heardMs);
     if (this.#state === "replicate") this.#enter("probe", logIndex(this.#matchIndex + 1));
   }
 

@@ -5,7 +5,7 @@
  *   input ──► Raft.step ──► by message and role                             ──► Effects
  *              terms        election.ts   who leads
  *                           follower.ts   takes in appends, asks for snapshots
- *                           leader.ts     commits, confirms reads; replicate.ts, transfer.ts, membership.ts
+ *                           leader.ts     commits, confirms reads; replicate.ts, heartbeats.ts, transfer.ts, membership.ts
  *                           state.ts      the one record all of them change
  */
 
@@ -30,7 +30,8 @@ import {
   onHeartbeatRequest,
   onInstallSnapshotRequest,
 } from "./follower.ts";
-import { beat, lead, onReadIndexRequest, propose, registerRead } from "./leader.ts";
+import { beat } from "./heartbeats.ts";
+import { lead, onReadIndexRequest, propose, registerRead } from "./leader.ts";
 import { learnLogEnd, settleDoubt } from "./lost-promises.ts";
 import { changeMembership } from "./membership.ts";
 import { readExpiryMs } from "./read-index.ts";
@@ -56,6 +57,7 @@ import type {
   HardState,
   Input,
   Leadership,
+  ProgressStatus,
   RaftMessage,
   RaftOptions,
   RaftStatus,
@@ -100,19 +102,21 @@ export class Raft implements ConsensusCore {
   }
 
   status(): RaftStatus {
-    const { commitIndex, applied, log, configurations, doubt, leading } = this.#state;
-    const progress = [...(leading?.progress ?? [])].map(([node, each]) => {
-      const { matchIndex, state } = each;
-      return [node, { matchIndex, state, isActive: isActive(this.#state, each) }] as const;
+    const { role, term, leader, commitIndex, applied, log, configurations, doubt, leading } = this.#state;
+    const progress = new Map<NodeId, ProgressStatus>();
+    leading?.progress.forEach((each, node) => {
+      progress.set(node, { matchIndex: each.matchIndex, state: each.state, isActive: isActive(this.#state, each) });
     });
     return {
-      ...leadershipOf(this.#state),
+      role,
+      term,
+      leader,
       commitIndex,
       applied,
       last: log.last,
       configuration: configurations.current,
       lostPromises: doubt !== undefined,
-      progress: new Map(progress),
+      progress,
     };
   }
 

@@ -157,6 +157,7 @@ export class ForwardedReads {
   /** When `resend` or `takeExpired` has something to do; Infinity when nothing waits. */
   dueMs(resendMs: number, expireMs: number): number {
     let due = Number.POSITIVE_INFINITY;
+    if (this.#reads.size === 0) return due;
     for (const { askedMs, sentMs } of this.#reads.values()) due = Math.min(due, sentMs + resendMs, askedMs + expireMs);
     return due;
   }

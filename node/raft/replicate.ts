@@ -9,7 +9,7 @@ import { invariant } from "../base/invariant.ts";
 import type { Progress } from "./progress.ts";
 import { becomeFollower } from "./roles.ts";
 import { type Leading, type RaftState, send } from "./state.ts";
-import type { Entry, RaftMessage, RaftOptions } from "./types.ts";
+import type { Entry, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
@@ -69,7 +69,7 @@ export function onAppendResponse(
   const progress = leading.progress.get(from);
   if (progress === undefined) return;
   const { log } = state;
-  progress.heardMs = state.nowMs;
+  progress.heard(state.nowMs);
   switch (result.type) {
     case "matched":
       // The follower has a snapshot of entries that a later leader committed: this one has been superseded.
@@ -96,7 +96,7 @@ export function onHeartbeatResponse(
   if (progress === undefined) return;
   const { nowMs, log, options } = state;
   invariant(round <= leading.reads.round, () => `${from} answers round ${round}, newest ${leading.reads.round}`);
-  progress.heardMs = nowMs;
+  progress.heard(nowMs);
   progress.confirmedRound = Math.max(progress.confirmedRound, round);
   if (progress.load !== undefined && nowMs - progress.load.askedMs >= options.electionTimeoutMs) progress.loaded();
   progress.answered(round, nowMs, options.heartbeatMs, log.last.index);
@@ -104,10 +104,17 @@ export function onHeartbeatResponse(
 
 /** Says that the leader lives, what the follower may commit, and which read round is the newest. */
 export function sendHeartbeat(state: RaftState, leading: Leading, peer: NodeId, progress: Progress): void {
-  const committed = committedThere(state, progress);
-  noteTold(progress, committed.commitIndex);
+  const { commitIndex, commitTerm } = committedThere(state, progress);
+  noteTold(progress, commitIndex);
   progress.heartbeatMs = state.nowMs;
-  send(state, peer, { type: "heartbeat-request", term: state.term, ...committed, round: leading.reads.round });
+  progress.asked(state.nowMs);
+  send(state, peer, {
+    type: "heartbeat-request",
+    term: state.term,
+    commitIndex,
+    commitTerm,
+    round: leading.reads.round,
+  });
 }
 
 /**
@@ -115,11 +122,15 @@ export function sendHeartbeat(state: RaftState, leading: Leading, peer: NodeId, 
  * append or heartbeat, which is at most `heartbeatMs` away because they are not settled.
  */
 export function sendCommit(state: RaftState, peer: NodeId, progress: Progress): void {
-  if (!progress.isAwaitingCommit) return;
-  const committed = committedThere(state, progress);
-  if (committed.commitIndex <= progress.toldCommit) return;
-  noteTold(progress, committed.commitIndex);
-  send(state, peer, { type: "commit-notice", term: state.term, ...committed });
+  if (progress.isAwaitingCommit && committedThere(state, progress).commitIndex > progress.toldCommit)
+    sendNotice(state, peer, progress);
+}
+
+/** Says that the leader lives and what the follower may commit, and asks for no answer. */
+export function sendNotice(state: RaftState, peer: NodeId, progress: Progress): void {
+  const { commitIndex, commitTerm } = committedThere(state, progress);
+  noteTold(progress, commitIndex);
+  send(state, peer, { type: "commit-notice", term: state.term, commitIndex, commitTerm });
 }
 
 /** The last committed entry that the follower is known to have; where that is trimmed here, it needs a snapshot anyway. */
@@ -129,16 +140,11 @@ function committedThere(state: RaftState, { matchIndex }: Progress): { commitInd
   return commitTerm === undefined ? { commitIndex: logIndex(0), commitTerm: term(0) } : { commitIndex, commitTerm };
 }
 
-/** Whether the follower has everything, and knows that it is committed. Then it needs fewer heartbeats (`restMs`). */
+/** Whether the follower has everything, and knows that it is committed. Then it needs fewer heartbeats (`heartbeats.ts`). */
 export function isSettled({ log }: RaftState, leading: Leading, progress: Progress): boolean {
   const lastIndex = log.last.index;
   const isUpToDate = progress.matchIndex === lastIndex && progress.toldCommit === lastIndex;
   return isUpToDate && !leading.reads.isUnderWay && leading.transfer === undefined;
-}
-
-/** How far apart heartbeats may be while nothing happens: one may then be as late again before a follower stands for election. */
-export function restMs({ heartbeatMs, electionTimeoutMs }: RaftOptions): number {
-  return heartbeatMs * Math.max(1, Math.floor((0.4 * electionTimeoutMs) / heartbeatMs));
 }
 
 /** The last message to a follower that is a member no more: what it takes to know that, where one message can say it. */

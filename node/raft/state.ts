@@ -117,9 +117,9 @@ export function isPromotable({ doubt, isCalledUpon, configurations, commitIndex,
   return isCalledUpon || configurations.since(commitIndex).some((each) => isVoter(each, options.id));
 }
 
-/** Whether a follower was heard within an election timeout. */
+/** Whether a follower was silent for less than an election timeout. */
 export function isActive(state: RaftState, progress: Progress): boolean {
-  return state.nowMs - progress.heardMs < state.options.electionTimeoutMs;
+  return state.nowMs - progress.silentSinceMs < state.options.electionTimeoutMs;
 }
 
 /** Whether a live leader is known, so that no other node gets a vote (§6, dissertation §4.2.3). */

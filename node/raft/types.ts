@@ -90,7 +90,7 @@ export type RaftMessage =
     }
   | { readonly type: "heartbeat-response"; readonly term: Term; readonly round: number }
   | {
-      /** To a follower that waits for a commit, and unanswered: what it is known to have is committed up to here. */
+      /** Unanswered, to a follower that waits for a commit or is at rest: what it is known to have is committed up to here. */
       readonly type: "commit-notice";
       readonly term: Term;
       readonly commitIndex: LogIndex;
@@ -274,7 +274,7 @@ export interface RaftStatus extends Leadership {
 export interface ProgressStatus {
   readonly matchIndex: LogIndex;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Heard within an election timeout. */
+  /** Silent for less than an election timeout. */
   readonly isActive: boolean;
 }
 

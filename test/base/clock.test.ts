@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { type Clock, repeatedly, systemClock } from "../../node/base/clock.ts";
+import { ManualClock } from "../support/manual-clock.ts";
 
 test("Clock: what is to happen after a month, such as the end of an idle upload, does not happen at once", async () => {
   let hasHappened = false;
@@ -30,4 +31,32 @@ test("Clock: repeated work falls together, however far apart it was begun", () =
   repeatedly(clock, 1000, () => undefined);
   repeatedly(clock, 100, () => undefined);
   assert.deepEqual(due, [2000, 2000, 1193]);
+});
+
+test("Clock: work that repeats each second moves to whole seconds after its first time", () => {
+  const clock = Object.assign(new ManualClock(), { beatMs: 250 });
+  const ranAt: number[] = [];
+  clock.advance(260);
+  repeatedly(clock, 1000, () => ranAt.push(clock.monotonicMs() % 10_000));
+  clock.advance(3000);
+  assert.deepEqual(ranAt, [1250, 2000, 3000]);
+});
+
+test("Clock: timers on one beat run in order, but not one that was cancelled, also by an earlier one", async () => {
+  const ran: string[] = [];
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const awake = setInterval(() => undefined, 1000);
+  const beatMs = Math.ceil(systemClock.monotonicMs() / 250) * 250 + 250;
+  const onBeat = (task: () => void) => systemClock.after(beatMs + 0.5 - systemClock.monotonicMs(), task);
+  onBeat(() => ran.push("cancelled"))();
+  onBeat(() => {
+    ran.push("first");
+    cancelSecond();
+  });
+  const cancelSecond = onBeat(() => ran.push("second"));
+  onBeat(() => ran.push("third"));
+  onBeat(resolve);
+  await promise;
+  clearInterval(awake);
+  assert.deepEqual(ran, ["first", "third"]);
 });

@@ -327,9 +327,10 @@ describe("driver with the Raft core", () => {
     await turn();
     assert.equal(driver.core.status().role, "leader");
 
-    clock.busyMs += 600;
-    clock.advance(50);
-    await turn();
+    for (let beat = 0; beat < 12; beat += 1) {
+      clock.advance(50);
+      await turn();
+    }
     assert.equal(driver.core.status().role, "follower", "no answer has come");
   });
 

@@ -2,21 +2,25 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
+import { Duplex } from "node:stream";
 import { test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
 import { Packr } from "msgpackr";
 import { pino } from "pino";
 import { systemClock } from "../../node/base/clock.ts";
 import { logIndex, newIncarnation, term } from "../../node/base/ids.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
 import { MemberDirectory } from "../../node/consensus/member-directory.ts";
-import { encodeFrame, frameTypes } from "../../node/peers/frames.ts";
+import { encodeFrame, FrameDecoder, frameTypes } from "../../node/peers/frames.ts";
+import { wireVersion } from "../../node/peers/handshake.ts";
+import { DialedPeerStreams } from "../../node/peers/peer-streams.ts";
 import { encodeStreamFrame } from "../../node/peers/stream-frames.ts";
 import type { PeerDirectory, PeerFrame } from "../../node/peers/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 import { Group, ok, type TestNode } from "./support/nodes.ts";
 import { answerInPlaceOf, atEnd, rawServer, start } from "./support/pair.ts";
-import { dial, heartbeat, streamsOf } from "./support/streams.ts";
+import { dial, heartbeat, streamOptionsOf, streamsOf } from "./support/streams.ts";
 
 async function connectedPair(): Promise<{ group: Group; one: TestNode; two: TestNode }> {
   const group = new Group();
@@ -364,4 +368,67 @@ test("Streams: a handler that closes the streams is given none of the frames tha
   assert.equal(handler.mock.callCount(), 1);
   const late = await dial(group, two, group.directory(n1));
   if (!late.destroyed) await once(late, "close"); // who stops accepts no more
+});
+
+test("Streams: every status arrives as it was sent, whether it travels whole or as an update", async () => {
+  const { one, two } = await connectedPair();
+  const door = { atMs: 1.5, deposits: [1], retrievals: [] };
+  const statuses = [
+    {},
+    { freeBytes: 2 },
+    { wallMs: 5, door },
+    { wallMs: 6, door: { ...door, atMs: 2.5 }, freeBytes: 3 },
+    { wallMs: 7, door: { ...door, deposits: [2] } },
+    { wallMs: 8, door: { ...door, deposits: [2] } },
+  ].map((fields) => nodeStatus(one.id, fields));
+  for (const status of statuses) one.streams.send(two.id, { type: "status", status });
+  await two.events.until("frame", statuses.length);
+  assert.deepEqual(
+    two.events.all.flatMap((event) => (event.type === "frame" ? [event.frame] : [])),
+    statuses.map((status) => ({ type: "status", status })),
+  );
+});
+
+for (const [version, second] of [
+  [2, frameTypes.status],
+  [wireVersion, frameTypes["status-update"]],
+] as const)
+  test(`Streams: an unchanged status is an update only for a peer that understands it: version ${version}`, async () => {
+    const group = new Group();
+    const [n1, n2] = [group.add("n1"), group.add("n2")];
+    const { events, options } = streamOptionsOf(group, n1);
+    const decoder = new FrameDecoder();
+    const types: number[] = [];
+    const socket = new Duplex({
+      read: () => undefined,
+      write(chunk: Buffer, _encoding, done) {
+        for (const { type } of decoder.push(chunk).frames) if (type !== frameTypes.ping) types.push(type);
+        done();
+      },
+    });
+    const streams = new DialedPeerStreams(options, undefined, () => Promise.resolve({ socket, version }));
+    atEnd(() => streams.close());
+    await events.until("connected");
+    for (const wallMs of [1, 2]) streams.send(n2, { type: "status", status: nodeStatus(n1, { wallMs }) });
+    await turn();
+    assert.deepEqual(types, [frameTypes.status, second]);
+  });
+
+test("Streams: an update that is malformed, or follows no status that was understood, is passed over", async () => {
+  const group = new Group();
+  const n1 = group.add("n1");
+  const two = await start(group, "n2");
+  const socket = await dial(group, two, group.directory(n1));
+  const status = encodeStreamFrame({ type: "status", status: nodeStatus(n1) });
+  const update = (freeBytes: number) =>
+    encodeStreamFrame({ type: "status-update", update: { wallMs: 1, doorAtMs: 1, freeBytes } });
+  const malformed = [update(Number.NaN), update(-1), encodeFrame("status-update", 0, Buffer.alloc(23))];
+  const unknownStatus = encodeFrame("status", 0, Buffer.of(1));
+  const frames = [update(2), status, ...malformed, unknownStatus, update(3), encodeStreamFrame(heartbeat(1))];
+  socket.write(Buffer.concat(frames.flat()));
+  await two.events.until("frame", 2);
+  assert.deepEqual(
+    two.events.all.flatMap((event) => (event.type === "frame" ? [event.frame] : [])),
+    [{ type: "status", status: nodeStatus(n1) }, heartbeat(1)],
+  );
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Cluster } from "./cluster.ts";
 import { ledCluster } from "./led.ts";
-import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, Solo } from "./support.ts";
+import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, Solo } from "./support.ts";
 
 function quiet(setup: Parameters<typeof ledCluster>[0] = {}): Cluster {
   const cluster = ledCluster(setup);
@@ -16,10 +16,10 @@ function messagesDuring(cluster: Cluster, ms: number): number {
   return cluster.sent.length - before;
 }
 
-test("Idle: a quiet group of three sends at most 30 messages a second, its 6 statuses among them", () => {
+test("Idle: a quiet group of three sends ten messages a second", () => {
   const cluster = quiet();
   const perSecond = messagesDuring(cluster, 60_000) / 60;
-  assert.ok(perSecond + 6 <= 30, `${perSecond} messages a second`);
+  assert.equal(perSecond, 10);
   assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
 });
 
@@ -30,7 +30,7 @@ test("Idle: a follower that does not answer, is behind, or has not heard of a co
     if (fault === "behind") cluster.heldDisks.add(n2);
     if (fault === "untold") cluster.filter = ({ to, message }) => to !== n2 || message.type === "append-request";
     if (fault !== "silent") cluster.propose(n1, "a");
-    cluster.run(8 * heartbeatMs);
+    cluster.run(2 * electionTimeoutMs);
     const before = cluster.sent.length;
     cluster.run(8 * heartbeatMs);
     const beats = cluster.sent
@@ -40,7 +40,7 @@ test("Idle: a follower that does not answer, is behind, or has not heard of a co
   }
 });
 
-test("Idle: followers hear the leader at least every four and a half beats, and stay", () => {
+test("Idle: followers hear the leader at least every five beats, and stay", () => {
   const cluster = quiet();
   let heardMs = cluster.nowMs;
   let longestMs = 0;
@@ -53,7 +53,7 @@ test("Idle: followers hear the leader at least every four and a half beats, and 
     if (heard) heardMs = cluster.nowMs;
     longestMs = Math.max(longestMs, cluster.nowMs - heardMs);
   }
-  assert.ok(longestMs <= 4.5 * heartbeatMs + 13, `${longestMs} ms`);
+  assert.ok(longestMs <= 5 * heartbeatMs + 13, `${longestMs} ms`);
 });
 
 test("Idle: a read needs no wait for the next heartbeat", () => {
@@ -67,16 +67,67 @@ test("Idle: a read needs no wait for the next heartbeat", () => {
   );
 });
 
-test("Idle: where the election timeout is short, every heartbeat goes out", () => {
+test("Idle: where the election timeout is short, followers hear the leader at every beat", () => {
   const cluster = quiet({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
-  assert.equal(messagesDuring(cluster, 20 * heartbeatMs), 80);
+  const before = cluster.sent.length;
+  cluster.run(20 * heartbeatMs);
+  assert.equal(cluster.sent.slice(before).filter(({ to }) => to === n2).length, 20);
 });
 
-test("Idle: a leader that is cut off from a quiet group steps down within an election timeout and a beat", () => {
-  const cluster = quiet();
-  cluster.cut(n1);
-  cluster.run(electionTimeoutMs + 2 * heartbeatMs);
-  assert.notEqual(cluster.at(n1).alive.status().role, "leader");
+test("Idle: a leader that is cut off steps down within three election timeouts, and within one if it has a request", () => {
+  for (const hasRequest of [false, true]) {
+    const cluster = quiet();
+    cluster.cut(n1);
+    if (hasRequest) cluster.read(n1);
+    cluster.run((hasRequest ? 1 : 3) * electionTimeoutMs + heartbeatMs);
+    assert.notEqual(cluster.at(n1).alive.status().role, "leader");
+  }
+});
+
+test("Idle: another node leads within two election timeouts of a leader's silence, and within three of its deafness", () => {
+  for (const fault of ["silent", "deaf"] as const)
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const cluster = quiet({ seed });
+      cluster.run(seed * 53);
+      if (fault === "silent") cluster.cut(n1);
+      else for (const follower of [n2, n3]) cluster.cutOneWay(follower, n1);
+      const limitMs = (fault === "silent" ? 2 : 3) * electionTimeoutMs + heartbeatMs;
+      cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, limitMs);
+    }
+});
+
+test("Idle: a leader that steps down does not make a follower stand that is cut off with it", () => {
+  const cluster = quiet({ voters: 5 });
+  for (const near of [n1, n2])
+    for (const far of [n3, n4, n5]) {
+      cluster.cutOneWay(near, far);
+      cluster.cutOneWay(far, near);
+    }
+  cluster.run(10 * electionTimeoutMs);
+  assert.deepEqual(
+    [n1, n2].map((id) => cluster.at(id).alive.status().term),
+    [1, 1],
+  );
+});
+
+test("Idle: after a rest, followers have a whole election timeout to answer", () => {
+  for (let offsetMs = 0; offsetMs < 2 * electionTimeoutMs; offsetMs += 40) {
+    const cluster = quiet();
+    cluster.run(offsetMs);
+    cluster.cut(n1);
+    cluster.propose(n1, "a");
+    cluster.run(electionTimeoutMs - 1);
+    assert.equal(cluster.at(n1).alive.status().role, "leader", `${offsetMs} ms into the rest`);
+  }
+});
+
+test("Idle: a leader that was paused itself asks its followers before it steps down", () => {
+  const solo = new Solo();
+  solo.lead(n2);
+  for (const follower of [n2, n3]) solo.match(follower, 1);
+  solo.nowMs += electionTimeoutMs + heartbeatMs;
+  solo.tick();
+  assert.equal(solo.core.status().role, "leader");
 });
 
 test("Idle: a follower that holds what is not committed yet gets every heartbeat", () => {

@@ -139,7 +139,7 @@ test("Promotion: a learner that is probed, or pulls a snapshot, does not become 
 test("Promotion: one learner that is behind holds up all who would become voters with it", () => {
   const cluster = ledCluster({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
   cluster.cut(n3);
-  cluster.run(2 * electionTimeoutMs);
+  cluster.run(3 * electionTimeoutMs);
   assert.equal(cluster.change(n1, [n1, n2, n3]), "learner-behind");
   assert.equal(cluster.change(n1, [n1, n2], [n3]), undefined);
 });

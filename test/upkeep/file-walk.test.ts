@@ -463,6 +463,23 @@ test("Zones: a file whose other zone has no room stays where it is, and so do it
   assert.deepEqual(movesOf(group.replication.proposed), []);
 });
 
+test("Zones: files are not read again until the catalog changes or a disk has room again", async (t) => {
+  const { group, files } = await Group.open("a", "a", "b", "b");
+  await files.deposit("f", [n1, n2], 2, 0);
+  for (const node of [n3, n4]) group.full.add(node);
+  const reads = t.mock.method(group.replication.catalog, "range").mock;
+  reads.mockImplementationOnce(() => Promise.reject(new DepositoError("storage-unreadable", "not now")));
+  await assert.rejects(group.walkFor(1));
+  await group.walkFor(60);
+  assert.equal(reads.callCount(), 2, "the page that failed, and its repetition");
+  await files.deposit("g", [n1, n3], 2, 0);
+  await group.walkFor(60);
+  assert.equal(reads.callCount(), 3);
+  group.full.clear();
+  await group.walkFor(15);
+  assert.equal(movesOf(group.replication.proposed).length, 1);
+});
+
 test("Risk: the totals are enough while all nodes are there, and files of absent nodes are counted once", async () => {
   const { group, files } = await Group.open();
   await files.deposit("two", [n1, n2], 2);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
 import type { Clock } from "../../node/base/clock.ts";
 import { type Logger, silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
@@ -9,6 +10,7 @@ import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { FreeSpace } from "../../node/upkeep/disk/free-space.ts";
 import { shortRoomText } from "../../node/upkeep/disk/room.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
+import { ManualClock } from "../support/manual-clock.ts";
 
 /** A clock whose timers are fired by hand. */
 function handClock() {
@@ -125,4 +127,33 @@ test("Free space: the state of the cluster names the nodes whose disks fill up, 
   assert.equal(await trouble(), undefined);
   cluster.freeBytes.set(cluster.node(1).id, 0);
   assert.match((await trouble()) ?? "", /^the disk of n2 is full: /);
+});
+
+test("Free space: is measured less often only while it is steady and ample, and the node stores nothing", async () => {
+  const clock = new ManualClock();
+  const now = { freeBytes: 1e9, usedBytes: 0, fallsBy: 0, growsBy: 0 };
+  let measured = 0;
+  const space = await FreeSpace.open({
+    ...quiet,
+    clock,
+    folders: { data: "data" },
+    disk: { room: () => Promise.resolve({ freeBytes: (now.freeBytes -= now.fallsBy), totalBytes: 2e9 }) },
+    minFreeBytes: 1e6,
+    usedBytes: () => (now.usedBytes += now.growsBy),
+    onMeasured: () => void (measured += 1),
+  });
+  const inTenSeconds = async (change: Partial<typeof now>): Promise<number> => {
+    Object.assign(now, { fallsBy: 0, growsBy: 0 }, change);
+    for (let second = -10; second < 10; second += 1) {
+      if (second === 0) measured = 0;
+      clock.advance(1000);
+      await turn();
+    }
+    return measured;
+  };
+  assert.equal(await inTenSeconds({}), 2);
+  assert.equal(await inTenSeconds({ fallsBy: 1e7 }), 10);
+  assert.equal(await inTenSeconds({ growsBy: 1 }), 10);
+  assert.equal(await inTenSeconds({ freeBytes: 1e6 }), 10);
+  space.close();
 });

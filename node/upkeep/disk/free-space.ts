@@ -27,14 +27,18 @@ interface Volume {
 }
 
 const refreshMs = 1000;
+/** While there is plenty of room, and it changes by less than `steadyShare` from one measurement to the next. */
+const steadyRefreshMs = 5000;
+const steadyShare = 0.001;
 
-/** How much room a node has where it has least, measured anew about once a second in the background. */
+/** How much room a node has where it has least, measured in the background: each second while that changes or is short. */
 export class FreeSpace {
   readonly #options: FreeSpaceOptions;
   #volumes: readonly Volume[];
   /** Folders whose room is short, which was logged. */
   readonly #short = new Set<string>();
   #cancelRefresh: () => void = () => undefined;
+  #usedBytes: number | undefined;
   #closed = false;
 
   private constructor(options: FreeSpaceOptions, volumes: readonly Volume[]) {
@@ -61,7 +65,7 @@ export class FreeSpace {
   /** Measures once before it resolves. */
   static async open(options: FreeSpaceOptions): Promise<FreeSpace> {
     const space = new FreeSpace(options, await measured(options));
-    space.#refreshLater();
+    space.#refreshLater(refreshMs);
     return space;
   }
 
@@ -75,23 +79,30 @@ export class FreeSpace {
     this.#cancelRefresh();
   }
 
-  #refreshLater(): void {
+  #refreshLater(delayMs: number): void {
     if (this.#closed) return;
     const { clock } = this.#options;
-    this.#cancelRefresh = clock.after(untilBeat(clock, refreshMs), () => void this.#refresh());
+    this.#cancelRefresh = clock.after(untilBeat(clock, delayMs), () => void this.#refresh());
   }
 
   async #refresh(): Promise<void> {
-    const { folders, logger, onMeasured } = this.#options;
+    const { folders, logger, onMeasured, usedBytes } = this.#options;
+    const [freeBefore, usedBefore] = [this.bytes(), this.#usedBytes];
+    this.#usedBytes = usedBytes();
+    let isSteady = false;
     try {
       this.#volumes = await measured(this.#options);
       this.#warn();
       if (!this.#closed) onMeasured(this.bytes());
+      isSteady =
+        this.#short.size === 0 &&
+        this.#usedBytes === usedBefore &&
+        Math.abs(this.bytes() - freeBefore) < steadyShare * freeBefore;
     } catch (error) {
       // The last value stands: to invent another would refuse deposits, or fill the disk.
       logger.warn({ folders, error: String(error) }, "the free space could not be measured");
     }
-    this.#refreshLater();
+    this.#refreshLater(isSteady ? steadyRefreshMs : refreshMs);
   }
 
   /** Once for each folder, until it has got well clear of the mark. */

@@ -13,7 +13,14 @@ import type { Clock } from "../../base/clock.ts";
 import { everyFile, keyAfter } from "../../catalog/keys.ts";
 import { isThere, placementMembers } from "../../catalog/members.ts";
 import { fileOfRow, type Row, readGroup } from "../../catalog/tables.ts";
-import type { FileRecord, Holder, MemberRecord, Reassignment, ReplicaMove } from "../../catalog/types.ts";
+import type {
+  CatalogTotals,
+  FileRecord,
+  Holder,
+  MemberRecord,
+  Reassignment,
+  ReplicaMove,
+} from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { betterMove, moveUnderWay, settledAnew, type Urgency, urgencies, urgencyOf } from "./better-holders.ts";
 import { type DiskFill, diskFills, type FillsOptions } from "./disk-fills.ts";
@@ -30,6 +37,8 @@ const restAfterNone = 20;
 const leastRestMs = 1000;
 /** While all files are whole and in good places. */
 const quietRestMs = 10_000;
+/** A round that found nothing to move is not repeated within this time, unless the catalog or the nodes with room change. */
+const fruitlessRestMs = 600_000;
 /**
  * Files in one command. Each costs every node some reads and writes, and it does nothing else before all are done; but a command
  * takes a round trip, which on a slow link is longer than all of that.
@@ -57,6 +66,14 @@ interface Round {
   formerUnsettled: number;
 }
 
+/** What a quiet round began with. */
+interface QuietRound {
+  readonly totals: CatalogTotals;
+  readonly takers: string;
+  readonly atMs: number;
+  hasEnded: boolean;
+}
+
 /** What came of a page. */
 interface Page {
   /** Where the next one begins; undefined: this was the last. */
@@ -70,10 +87,17 @@ export class FileWalk {
   readonly #moves: MovesUnderWay;
   #rounds = newRounds();
   #isEvening = false;
+  /** Undefined once it has found something. */
+  #fruitless: QuietRound | undefined;
 
   constructor(options: FileWalkOptions) {
     this.#options = options;
     this.#moves = new MovesUnderWay(options);
+  }
+
+  /** Whether a round has begun and not ended. */
+  get isUnderWay(): boolean {
+    return urgencies.some((urgency) => this.#rounds[urgency].from !== undefined);
   }
 
   /** Begins anew, with the next leader. */
@@ -81,6 +105,7 @@ export class FileWalk {
     this.#rounds = newRounds();
     this.#moves.clear();
     this.#isEvening = false;
+    this.#fruitless = undefined;
   }
 
   /**
@@ -189,6 +214,8 @@ export class FileWalk {
     const free = this.#moves.free();
     const areZones = disks.some(({ zone }) => zone !== disks[0]?.zone);
     if (!areZones && apart === undefined) return { next: undefined, changed: false };
+    if (apart !== undefined) this.#fruitless = undefined;
+    else if (from === undefined && this.#repeatsFruitlessRound(disks)) return { next: undefined, changed: false };
     // It stays where it is until some have ended.
     if ((areZones ? free.zones : free.evenness) === 0)
       return { next: from ?? everyFile(undefined).from, changed: false };
@@ -199,6 +226,7 @@ export class FileWalk {
       if (urgencyOf(file, group.members()) !== "quiet") continue;
       const better = betterMove(file, disks, apart ?? Number.POSITIVE_INFINITY);
       if (better === undefined) continue;
+      this.#fruitless = undefined;
       // Passed over, it would wait for the next round, and not for one of the others.
       if (files.length >= (better.isForZones ? free.zones : free.evenness))
         return { next: row.key, changed: await this.#move(files) };
@@ -206,7 +234,21 @@ export class FileWalk {
       files.push(better.move);
       if (files.length === movedAtOnce) return { next: keyAfter(row.key), changed: await this.#move(files) };
     }
+    if (next === undefined && this.#fruitless !== undefined) this.#fruitless.hasEnded = true;
     return { next, changed: await this.#move(files) };
+  }
+
+  /** Whether a round that begins now would see what the last one saw; otherwise notes what it begins with. */
+  #repeatsFruitlessRound(disks: readonly DiskFill[]): boolean {
+    const { group, clock } = this.#options;
+    const takers = disks.map((disk) => `${disk.node} ${disk.zone} ${disk.takes(0)}`).join();
+    const now = { totals: group.totals(), takers, atMs: clock.monotonicMs(), hasEnded: false };
+    const last = this.#fruitless;
+    // Each change of a file or a replica makes new totals.
+    const isSame = last?.hasEnded === true && last.totals === now.totals && last.takers === takers;
+    if (isSame && now.atMs - last.atMs < fruitlessRestMs) return true;
+    this.#fruitless = now;
+    return false;
   }
 
   /** By how much two disks must differ for a replica to move; undefined while all are alike enough, or one is not known. */

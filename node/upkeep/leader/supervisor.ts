@@ -12,14 +12,13 @@
  * Everything it does can be done twice or given up in the middle: the catalog says at any time what is still to be done.
  */
 import { pause } from "../../base/aborting.ts";
-import type { Clock } from "../../base/clock.ts";
-import { repeatedly } from "../../base/clock.ts";
+import { type Clock, untilBeat } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Limits } from "../../base/settings.ts";
 import { currentLevel } from "../../catalog/level.ts";
-import { unsettledNodes } from "../../catalog/members.ts";
+import { isStaying, unsettledNodes } from "../../catalog/members.ts";
 import { readLevel } from "../../catalog/tables.ts";
 import { agreedTime } from "../../consensus/agreed-time.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
@@ -54,16 +53,24 @@ export interface SupervisorOptions {
 
 /** How often it looks by itself: at silent nodes, at learners that catch up, and at replicas that are on their way. */
 const lookEveryMs = 250;
+/** On a follower, and on a leader that has none of these to wait for. */
+const idleLookEveryMs = 1000;
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #watch: AwayWatch;
   readonly #level: LevelWatch;
   readonly #removals: Removals;
+  readonly #fileWalk: FileWalk;
   /** The more urgent first. */
   readonly #walks: readonly (FileWalk | Migration | FormerEnds | RuleWalk)[];
   readonly #stopping = new AbortController();
-  #endings: readonly (() => void)[] = [];
+  #unsubscribe: (() => void) | undefined;
+  #cancelLook: (() => void) | undefined;
+  /** The applied index at the last look. */
+  #applied = 0;
+  #hasLed = false;
+  #isAtCurrentLevel = false;
   /** Notes are short, and do not wait for files that are looked over. */
   #noting: Promise<void> | undefined;
   #moving: Promise<void> | undefined;
@@ -74,18 +81,20 @@ export class Supervisor {
     this.#level = new LevelWatch(options);
     this.#removals = new Removals(options);
     const byAge = { ...options, clock: agreedTime(options) };
-    this.#walks = [new FileWalk(options), new Migration(options), new FormerEnds(byAge), new RuleWalk(byAge)];
+    this.#fileWalk = new FileWalk(options);
+    this.#walks = [this.#fileWalk, new Migration(options), new FormerEnds(byAge), new RuleWalk(byAge)];
   }
 
   start(): void {
-    const { clock, group } = this.#options;
-    this.#endings = [group.onGroupChange(() => this.#look()), repeatedly(clock, lookEveryMs, () => this.#look())];
+    this.#unsubscribe = this.#options.group.onGroupChange(() => this.#look());
+    this.#lookAfter(lookEveryMs);
   }
 
   /** Resolves when nothing is proposed any more; `propose` must not keep it waiting. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    for (const end of this.#endings) end();
+    this.#unsubscribe?.();
+    this.#cancelLook?.();
     await Promise.all([this.#noting, this.#moving]);
   }
 
@@ -93,20 +102,47 @@ export class Supervisor {
     return !this.#stopping.signal.aborted && this.#options.group.raft().role === "leader";
   }
 
+  #lookAfter(delayMs: number): void {
+    const { clock } = this.#options;
+    this.#cancelLook?.();
+    this.#cancelLook = clock.after(untilBeat(clock, delayMs), () => this.#look());
+  }
+
+  /** Whether the log has grown since the last look, or a node or a walk is waited for. */
+  #isBusy(applied: number): boolean {
+    const { group, heard } = this.#options;
+    const members = group.members();
+    return (
+      applied !== this.#applied ||
+      this.#fileWalk.isUnderWay ||
+      members.some((member) => !isStaying(member) || heard(member.id)?.alive !== true) ||
+      unsettledNodes(members, group.configuration()).length > 0
+    );
+  }
+
   #look(): void {
     if (this.#stopping.signal.aborted) return;
-    this.#noting ??= this.#attempt(this.#note(), () => {
-      this.#noting = undefined;
-    });
-    if (!this.#leads) {
-      this.#watch.reset();
-      for (const walk of this.#walks) walk.reset();
-      return;
-    }
+    const { role, applied } = this.#options.group.raft();
+    this.#lookAfter(role === "leader" && this.#isBusy(applied) ? lookEveryMs : idleLookEveryMs);
+    this.#applied = applied;
+    if (role === "leader" || !this.#isAtCurrentLevel)
+      this.#noting ??= this.#attempt(this.#note(), () => {
+        this.#noting = undefined;
+      });
+    if (role !== "leader") return this.#forgetLeading();
+    this.#hasLed = true;
     this.#follow();
     this.#moving ??= this.#attempt(this.#move(), () => {
       this.#moving = undefined;
     });
+  }
+
+  #forgetLeading(): void {
+    if (!this.#hasLed) return;
+    // A step that is still under way may leave something behind.
+    this.#hasLed = this.#moving !== undefined;
+    this.#watch.reset();
+    for (const walk of this.#walks) walk.reset();
   }
 
   async #attempt(work: Promise<void>, ended: () => void): Promise<void> {
@@ -137,6 +173,7 @@ export class Supervisor {
   async #note(): Promise<void> {
     const { group, heard, clock, logger, graceMs } = this.#options;
     const present = readLevel(group.catalog);
+    this.#isAtCurrentLevel = present >= currentLevel;
     const level = present < currentLevel ? this.#level.look(group.members()) : undefined;
     if (!this.#leads) return;
     if (level !== undefined && present < level) {

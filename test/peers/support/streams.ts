@@ -16,8 +16,8 @@ export function heartbeat(round: number): PeerFrame {
   };
 }
 
-/** The streams of one node alone, without a port, and what happens on them. */
-export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}, timing?: StreamTiming) {
+/** The options for the streams of one node, and what happens on them. */
+export function streamOptionsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}) {
   const events = new RecordedEvents();
   const options: PeerStreamsOptions = {
     directory: group.directory(id),
@@ -30,6 +30,12 @@ export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreams
     maxQueuedBytes: 1_000_000,
     ...changes,
   };
+  return { events, options };
+}
+
+/** The streams of one node alone, without a port, and what happens on them. */
+export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}, timing?: StreamTiming) {
+  const { events, options } = streamOptionsOf(group, id, changes);
   const streams = new DialedPeerStreams(options, timing);
   atEnd(() => streams.close());
   return { streams, events };

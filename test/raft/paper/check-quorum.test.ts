@@ -11,6 +11,7 @@ test("CheckQuorum §6.2: a leader that hears no majority for an election timeout
   const cluster = new Cluster();
   cluster.elect(n1);
   cluster.cut(n1);
+  cluster.propose(n1, "unanswered");
   cluster.run(electionTimeoutMs - 60);
   assert.equal(cluster.at(n1).alive.status().role, "leader");
   cluster.run(120);
@@ -28,7 +29,7 @@ test("CheckQuorum §6.2: it steps down in the same term, and may be elected agai
   const cluster = ledCluster();
   cluster.cut(n1);
   cluster.cut(n2);
-  cluster.run(2 * electionTimeoutMs);
+  cluster.run(3 * electionTimeoutMs);
   assert.equal(cluster.leader, undefined);
   assert.deepEqual(
     cluster.running.map(({ alive }) => alive.status().term),
@@ -56,6 +57,7 @@ test("CheckQuorum §6.2: learners are no quorum, and one follower of two is enou
   cluster.run(5 * electionTimeoutMs);
   assert.equal(cluster.leader?.id, n1);
   cluster.cut(n2);
+  cluster.propose(n1, "unanswered");
   cluster.run(electionTimeoutMs + 60);
   assert.notEqual(cluster.at(n1).alive.status().role, "leader");
 });

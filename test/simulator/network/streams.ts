@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { FrameDecoder } from "../../../node/peers/frames.ts";
+import { wireVersion } from "../../../node/peers/handshake.ts";
 import type { Caller } from "../../../node/peers/membership.ts";
 import type { PeerStreamsOptions } from "../../../node/peers/outgoing-stream.ts";
 import { type AcceptingPeerStreams, DialedPeerStreams } from "../../../node/peers/peer-streams.ts";
@@ -48,7 +49,7 @@ export class SimulatedStreams implements AcceptingPeerStreams {
         reach(hosts, process, options, dialed, (port, caller) => {
           const [near, far] = SimulatedSocket.pair(hosts, process, port.process);
           port.options.services()?.streams.accept(far, caller);
-          return { opened: { socket: near, version: 2 }, close: () => near.destroy() };
+          return { opened: { socket: near, version: wireVersion }, close: () => near.destroy() };
         }),
     );
     process.onEnd(() => void this.#streams.close());
