@@ -1,32 +1,39 @@
-import { createHash } from "node:crypto";
 import { Worker } from "node:worker_threads";
 import { cutTo } from "./chunks.ts";
+import { type DigestAlgorithm, type Digests, RunningDigests } from "./digests.ts";
 import { DepositoError } from "./errors.ts";
 import type { Sha256 } from "./ids.ts";
 
 /** What the thread is to do; `start` and `end` are places in the shared memory. */
 export type Order =
+  | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
   | { readonly type: "add"; readonly body: number; readonly start: number; readonly end: number }
   | { readonly type: "digest" | "drop"; readonly body: number };
 
 export type Answer =
   | { readonly type: "free"; readonly start: number }
-  | { readonly type: "digest"; readonly body: number; readonly sha256: string };
+  | { readonly type: "digest"; readonly body: number; readonly digests: Digests };
 
-/** The sha256 of one body. Calls are sequential: one at a time, each awaited. */
+/** The sha256 of one body, and other digests in the same pass. Calls are sequential: one at a time, each awaited. */
 export interface BodyHash {
   /** Takes the next bytes; resolves when they are needed no more. */
   add(chunks: readonly Uint8Array[]): Promise<void> | void;
   digest(): Promise<Sha256>;
+  /** Instead of `digest`: the sha256 with the others. */
+  digests(): Promise<BodyDigests>;
   /** Must be called at the end, however that comes; may be called twice. */
   drop(): void;
 }
+
+export type BodyDigests = Digests & { readonly sha256: Sha256 };
 
 const slotBytes = 512 * 1024;
 const slots = 10;
 // TypeScript in the repository, JavaScript in the published package.
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
+
+type Hashing = Pick<BodyHash, "add" | "drop"> & { readonly digests: () => Promise<Digests> };
 
 /**
  * A thread that hashes bodies beside the event loop.
@@ -42,13 +49,13 @@ class HashThread {
   readonly #free = Array.from({ length: slots }, (_, at) => at * slotBytes);
   /** Bodies that wait for a slot, in their order. */
   readonly #waiting: PromiseWithResolvers<number>[] = [];
-  readonly #digests = new Map<number, PromiseWithResolvers<Sha256>>();
+  readonly #digests = new Map<number, PromiseWithResolvers<Digests>>();
   #last = 0;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(onFailure: () => void) {
     this.#worker.on("message", (answer: Answer) => {
-      if (answer.type === "digest") this.#digests.get(answer.body)?.resolve(answer.sha256 as Sha256);
+      if (answer.type === "digest") this.#digests.get(answer.body)?.resolve(answer.digests);
       else this.#release(answer.start);
     });
     this.#worker.on("error", (error) => {
@@ -58,18 +65,19 @@ class HashThread {
     });
   }
 
-  begin(): BodyHash {
+  begin(algorithms: readonly DigestAlgorithm[]): Hashing {
     const body = ++this.#last;
     this.#bodies.add(body);
     this.#worker.ref();
+    this.#order({ type: "begin", body, algorithms });
     return {
       add: async (chunks) => {
         for (const parts of cutTo(slotBytes, chunks)) await this.#add(body, parts);
       },
-      digest: async () => {
+      digests: async () => {
         if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the body was given up");
         this.#check();
-        const digest = Promise.withResolvers<Sha256>();
+        const digest = Promise.withResolvers<Digests>();
         this.#digests.set(body, digest);
         this.#order({ type: "digest", body });
         return await digest.promise;
@@ -122,19 +130,24 @@ class HashThread {
 let thread: HashThread | undefined;
 
 /** Hashes a body beside the event loop. */
-export function hashBeside(): BodyHash {
+export function hashBeside(others: readonly DigestAlgorithm[] = []): BodyHash {
   thread ??= new HashThread(() => (thread = undefined));
-  return thread.begin();
+  return bodyHashOf(thread.begin(["sha256", ...others]));
 }
 
 /** Hashes a body at once. */
-export function hashHere(): BodyHash {
-  const hash = createHash("sha256");
-  return {
+export function hashHere(others: readonly DigestAlgorithm[] = []): BodyHash {
+  const running = new RunningDigests(["sha256", ...others]);
+  return bodyHashOf({
     add: (chunks) => {
-      for (const chunk of chunks) hash.update(chunk);
+      for (const chunk of chunks) running.update(chunk);
     },
-    digest: async () => hash.digest("hex") as Sha256,
+    digests: async () => running.digests(),
     drop: () => undefined,
-  };
+  });
+}
+
+function bodyHashOf(hashing: Hashing): BodyHash {
+  const digests = hashing.digests as () => Promise<BodyDigests>;
+  return { ...hashing, digests, digest: async () => (await digests()).sha256 };
 }

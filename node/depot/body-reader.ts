@@ -5,6 +5,7 @@ import type { Sha256 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { TextCheck } from "../base/media-type.ts";
 import { passed, passing } from "../base/passing-bytes.ts";
+import type { DelegatedDigests } from "./file-requests.ts";
 import type { DepositRequest } from "./types.ts";
 
 /** A body up to this size is held in memory and sent to each node in one piece. */
@@ -41,6 +42,7 @@ export class BodyReader {
   readonly #text: TextCheck | undefined;
   /** The hash of a body that is passed on in pieces; a body that is taken whole is hashed at once. */
   #hash: BodyHash | undefined;
+  #delegated: DelegatedDigests | undefined;
   /** Chunks that were read and not passed on yet. */
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -110,11 +112,14 @@ export class BodyReader {
    * is known.
    */
   async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
+    this.#hash ??= this.#startHash();
     while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#take();
     const chunks = this.#takePiece();
-    await this.#hashed.add(chunks);
+    await this.#hash.add(chunks);
     if (chunks.length > 0) return chunks;
-    this.#finish(await this.#hashed.digest());
+    const digests = await this.#hash.digests();
+    this.#delegated?.verify(digests);
+    this.#finish(digests.sha256);
     return undefined;
   }
 
@@ -141,9 +146,11 @@ export class BodyReader {
     await this.#chunks.return?.();
   }
 
-  get #hashed(): BodyHash {
-    this.#hash ??= (this.#announced.declaredBytes ?? this.#maxFileBytes) < largeBytes ? hashHere() : hashBeside();
-    return this.#hash;
+  #startHash(): BodyHash {
+    const { body, declaredBytes = this.#maxFileBytes } = this.#announced;
+    const isUnread = this.#sizeBytes === 0 && !this.#ended;
+    if (isUnread) this.#delegated = body.delegateDigests?.();
+    return (declaredBytes < largeBytes ? hashHere : hashBeside)(this.#delegated?.algorithms);
   }
 
   async #take(): Promise<void> {

@@ -1,3 +1,4 @@
+import type { DigestAlgorithm, Digests } from "../base/digests.ts";
 import type { BlobId, Sha256 } from "../base/ids.ts";
 import type { FileAttributes } from "../catalog/attributes.ts";
 import type { FileTerms } from "../catalog/file-terms.ts";
@@ -10,6 +11,14 @@ import type { Asked } from "./types.ts";
 export interface Body extends AsyncIterable<Uint8Array> {
   /** All of them without waiting, as most small ones come with their request; undefined: nothing was read, so iterate. */
   takeArrived?(): Uint8Array | undefined;
+  /** Leaves the digests that the body would compute to its reader, which hashes it anyway. Only before the first chunk. */
+  delegateDigests?(): DelegatedDigests;
+}
+
+export interface DelegatedDigests {
+  readonly algorithms: readonly DigestAlgorithm[];
+  /** Must be called after the last chunk, before anything is kept. @throws what the body would have ended with */
+  readonly verify: (digests: Digests) => void;
 }
 
 /** What a door passes on of a `PUT /v1/files/{name}`. */

@@ -1,10 +1,9 @@
-import { createHash, type Hash } from "node:crypto";
-import { crc32 } from "../../base/crc32.ts";
-import { crc32c } from "../../base/crc32c.ts";
+import type { RunningChecksum } from "../../base/digests.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../catalog/attributes.ts";
 import { maxAttributeLength } from "../../catalog/limits.ts";
-import { Crc64Nvme } from "./crc64nvme.ts";
 import { S3Error } from "./errors.ts";
+
+export { type RunningChecksum, startChecksum } from "../../base/digests.ts";
 
 export type ChecksumAlgorithm = Checksum["algorithm"];
 
@@ -17,65 +16,6 @@ const digestBytes: Readonly<Record<ChecksumAlgorithm, number>> = {
   sha512: 64,
   md5: 16,
 };
-
-/** A checksum over bytes that come one piece after the other. */
-export interface RunningChecksum {
-  update(bytes: Uint8Array): void;
-  digest(): Buffer;
-}
-
-class RunningCrc implements RunningChecksum {
-  readonly #next: (bytes: Uint8Array, before: number) => number;
-  #value = 0;
-
-  constructor(next: (bytes: Uint8Array, before: number) => number) {
-    this.#next = next;
-  }
-
-  update(bytes: Uint8Array): void {
-    this.#value = this.#next(bytes, this.#value);
-  }
-
-  digest(): Buffer {
-    const digest = Buffer.allocUnsafe(4);
-    digest.writeUInt32BE(this.#value);
-    return digest;
-  }
-}
-
-/** Its digest may be asked for more than once: a deposit that is ordered again says the same. */
-class RunningHash implements RunningChecksum {
-  readonly #hash: Hash;
-  #digest: Buffer | undefined;
-
-  constructor(algorithm: string) {
-    this.#hash = createHash(algorithm);
-  }
-
-  update(bytes: Uint8Array): void {
-    this.#hash.update(bytes);
-  }
-
-  digest(): Buffer {
-    return (this.#digest ??= this.#hash.digest());
-  }
-}
-
-export function startChecksum(algorithm: ChecksumAlgorithm): RunningChecksum {
-  switch (algorithm) {
-    case "crc32":
-      return new RunningCrc(crc32);
-    case "crc32c":
-      return new RunningCrc(crc32c);
-    case "crc64nvme":
-      return new Crc64Nvme();
-    case "sha1":
-    case "sha256":
-    case "sha512":
-    case "md5":
-      return new RunningHash(algorithm);
-  }
-}
 
 /** That of all bytes that went through `running`. */
 export function checksumOfBytes(algorithm: ChecksumAlgorithm, running: RunningChecksum): Checksum {

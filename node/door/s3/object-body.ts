@@ -1,17 +1,10 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { type DigestAlgorithm, type Digests, RunningDigests } from "../../base/digests.ts";
 import { parseSha256, type Sha256 } from "../../base/ids.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
-import type { Body } from "../../depot/file-requests.ts";
+import type { Body, DelegatedDigests } from "../../depot/file-requests.ts";
 import { type StatedDigest, statedDigests } from "../headers/repr-digest.ts";
-import {
-  type ChecksumAlgorithm,
-  checksumField,
-  parseAlgorithm,
-  parseContentMd5,
-  parseDigest,
-  type RunningChecksum,
-  startChecksum,
-} from "./checksums.ts";
+import { type ChecksumAlgorithm, checksumField, parseAlgorithm, parseContentMd5, parseDigest } from "./checksums.ts";
 import { decodeChunks, lookForFrame } from "./chunked-body.ts";
 import { S3Error } from "./errors.ts";
 import { fieldText } from "./field-text.ts";
@@ -53,13 +46,13 @@ const framings: ReadonlyMap<string, Framing> = new Map([
 
 /**
  * The bytes of an upload, out of whatever wrapping the client chose. The last of them is handed on only when every signature, length and
- * checksum but `sha256` was found right: what reads to the end may go by that.
+ * checksum but `sha256` was found right: what reads to the end may go by that, unless it has taken over the digests.
  */
 export class ObjectBody implements Body {
   readonly #options: ObjectBodyOptions;
   readonly #announced: Announced;
-  readonly #md5 = startChecksum("md5");
-  readonly #checksum: RunningChecksum | undefined;
+  readonly #algorithms: readonly DigestAlgorithm[];
+  #isDelegated = false;
   #trailer: ReadonlyMap<string, string> = new Map();
   #found: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
 
@@ -68,7 +61,7 @@ export class ObjectBody implements Body {
     this.#options = options;
     this.#announced = announcedBy(options);
     const { algorithm } = this.#announced;
-    this.#checksum = algorithm === undefined ? undefined : startChecksum(algorithm);
+    this.#algorithms = algorithm === undefined ? ["md5"] : ["md5", algorithm];
   }
 
   get sizeBytes(): number | undefined {
@@ -98,26 +91,27 @@ export class ObjectBody implements Body {
     const isPlain = this.#announced.framing === undefined && !isCalledFramed(this.#options);
     const bytes = isPlain ? this.#options.bytes.takeArrived?.() : undefined;
     if (bytes === undefined) return undefined;
-    this.#md5.update(bytes);
-    this.#checksum?.update(bytes);
-    try {
-      this.#found = this.#verified();
-    } catch (cause) {
-      throw cause instanceof S3Error ? cause.toDepot() : cause;
-    }
+    const running = new RunningDigests(this.#algorithms);
+    running.update(bytes);
+    this.#verify(running.digests());
     return bytes;
   }
 
+  delegateDigests(): DelegatedDigests {
+    this.#isDelegated = true;
+    return { algorithms: this.#algorithms, verify: (digests) => this.#verify(digests) };
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, void> {
+    const running = this.#isDelegated ? undefined : new RunningDigests(this.#algorithms);
     try {
       let held: Uint8Array | undefined;
       for await (const piece of this.#unwrapped()) {
-        this.#md5.update(piece);
-        this.#checksum?.update(piece);
+        running?.update(piece);
         if (held !== undefined) yield held;
         held = piece;
       }
-      this.#found = this.#verified();
+      if (running !== undefined) this.#verify(running.digests());
       if (held !== undefined) yield held;
     } catch (cause) {
       throw cause instanceof S3Error ? cause.toDepot() : cause;
@@ -148,22 +142,34 @@ export class ObjectBody implements Body {
     yield* decodeChunks({ bytes, signing: undefined, hasTrailer: true, decodedBytes, onTrailer: this.#onTrailer });
   }
 
-  #verified() {
+  #verify(digests: Digests): void {
+    try {
+      this.#found = this.#verified(digests);
+    } catch (cause) {
+      throw cause instanceof S3Error ? cause.toDepot() : cause;
+    }
+  }
+
+  #verified(digests: Digests) {
     const { md5, algorithm, checksum } = this.#announced;
-    const ownMd5 = this.#md5.digest();
-    if (md5 !== undefined && md5 !== ownMd5.toString("base64")) throw badDigest("Content-MD5");
-    if (algorithm === undefined) return { s3Tag: ownMd5.toString("hex") };
+    const s3Tag = digests.md5 ?? "";
+    if (md5 !== undefined && md5 !== base64Of(s3Tag)) throw badDigest("Content-MD5");
+    if (algorithm === undefined) return { s3Tag };
     const field = checksumField(algorithm);
-    const value = this.#checksum?.digest().toString("base64") ?? "";
+    const value = base64Of(digests[algorithm] ?? "");
     const given = checksum ?? this.#trailer.get(field);
     if (given === undefined && this.#awaitsTrailer) throw new S3Error("InvalidRequest", `the trailer has no ${field}`);
     if (given !== undefined && parseDigest(algorithm, given) !== value) throw badDigest(field);
-    return { s3Tag: ownMd5.toString("hex"), checksum: { algorithm, value, of: "bytes" } as const };
+    return { s3Tag, checksum: { algorithm, value, of: "bytes" } as const };
   }
 
   get #awaitsTrailer(): boolean {
     return this.#options.headers["x-amz-trailer"] !== undefined;
   }
+}
+
+function base64Of(hex: string): string {
+  return Buffer.from(hex, "hex").toString("base64");
 }
 
 /** What else a request states of its body, frames included; `Content-MD5` is of the object alone. */

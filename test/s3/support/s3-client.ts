@@ -23,7 +23,7 @@ export interface Answer {
 
 export interface Asked {
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Buffer;
   /** Whose request it is; left out: the cluster's client. */
   readonly as?: { readonly clientId: string; readonly secret: string };
 }

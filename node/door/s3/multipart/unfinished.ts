@@ -226,7 +226,7 @@ async function depositHidden(
     terms: {},
     ...request,
     name,
-    body: piecesOf(request.body),
+    body: Symbol.asyncIterator in request.body ? request.body : piecesOf(request.body),
     preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
     bodyAwaited: false,
     isNewVersion: true,
@@ -235,6 +235,6 @@ async function depositHidden(
   return record;
 }
 
-async function* piecesOf(body: AsyncIterable<Uint8Array> | readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+async function* piecesOf(body: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* body;
 }

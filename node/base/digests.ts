@@ -1,0 +1,87 @@
+import { createHash, type Hash } from "node:crypto";
+import { crc32 } from "./crc32.ts";
+import { crc32c } from "./crc32c.ts";
+import { Crc64Nvme } from "./crc64nvme.ts";
+
+export type DigestAlgorithm = "crc32" | "crc32c" | "crc64nvme" | "sha1" | "sha256" | "sha512" | "md5";
+
+/** In hex. */
+export type Digests = Readonly<Partial<Record<DigestAlgorithm, string>>>;
+
+/** Several digests of the same bytes. An algorithm that is named twice is computed once. */
+export class RunningDigests {
+  readonly #running: readonly (readonly [DigestAlgorithm, RunningChecksum])[];
+
+  constructor(algorithms: readonly DigestAlgorithm[]) {
+    this.#running = [...new Set(algorithms)].map((algorithm) => [algorithm, startChecksum(algorithm)]);
+  }
+
+  update(bytes: Uint8Array): void {
+    for (const [, running] of this.#running) running.update(bytes);
+  }
+
+  digests(): Digests {
+    const digests: Partial<Record<DigestAlgorithm, string>> = {};
+    for (const [algorithm, running] of this.#running) digests[algorithm] = running.digest().toString("hex");
+    return digests;
+  }
+}
+
+/** A checksum over bytes that come one piece after the other. */
+export interface RunningChecksum {
+  update(bytes: Uint8Array): void;
+  digest(): Buffer;
+}
+
+class RunningCrc implements RunningChecksum {
+  readonly #next: (bytes: Uint8Array, before: number) => number;
+  #value = 0;
+
+  constructor(next: (bytes: Uint8Array, before: number) => number) {
+    this.#next = next;
+  }
+
+  update(bytes: Uint8Array): void {
+    this.#value = this.#next(bytes, this.#value);
+  }
+
+  digest(): Buffer {
+    const digest = Buffer.allocUnsafe(4);
+    digest.writeUInt32BE(this.#value);
+    return digest;
+  }
+}
+
+/** Its digest may be asked for more than once: a deposit that is ordered again says the same. */
+class RunningHash implements RunningChecksum {
+  readonly #hash: Hash;
+  #digest: Buffer | undefined;
+
+  constructor(algorithm: string) {
+    this.#hash = createHash(algorithm);
+  }
+
+  update(bytes: Uint8Array): void {
+    this.#hash.update(bytes);
+  }
+
+  digest(): Buffer {
+    return (this.#digest ??= this.#hash.digest());
+  }
+}
+
+export function startChecksum(algorithm: DigestAlgorithm): RunningChecksum {
+  switch (algorithm) {
+    case "crc32":
+      return new RunningCrc(crc32);
+    case "crc32c":
+      return new RunningCrc(crc32c);
+    case "crc64nvme":
+      return new Crc64Nvme();
+    case "sha1":
+    case "sha256":
+    case "sha512":
+    case "md5":
+      return new RunningHash(algorithm);
+  }
+}
