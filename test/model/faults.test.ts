@@ -98,6 +98,16 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "s3Delete", name: "alpha/a", version: 0 },
     { verb: "restore", name: "alpha/d/b", version: 0 },
   ],
+  "an undeleted version comes before newer entries of the undo history": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    { verb: "createBucket", bucket: "alpha" },
+    { verb: "versioning", bucket: "alpha", status: "Enabled" },
+    { verb: "s3Put", name: "alpha/a", size: 10 },
+    { verb: "versioning", bucket: "alpha", status: "Suspended" },
+    { verb: "s3Put", name: "alpha/a", size: 30 },
+    { verb: "s3Put", name: "alpha/a", size: 20 },
+    { verb: "s3Delete", name: "alpha/a", version: 0 },
+  ],
 };
 
 for (const [claim, steps] of Object.entries(faults))

@@ -105,8 +105,10 @@ export class Store {
     return this.state.buckets[bucketOf(path)];
   }
 
+  /** The current version, which may be an undeleted older one, and then the newest entry first. */
   history(name: Name): Entry[] {
-    return this.state.entries.filter((entry) => entry.name === name);
+    const entries = this.state.entries.filter((entry) => entry.name === name);
+    return entries.sort((a, b) => Number(b.endedAt === undefined) - Number(a.endedAt === undefined));
   }
 
   s3Entries(name: Name): Entry[] {
