@@ -16,10 +16,38 @@ export async function pause(ms: number, signal: AbortSignal | undefined): Promis
 
 /** The result of `promise`. @throws its error, or the signal's reason as soon as that aborts. */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
-    const follow = () => reject(signal?.reason);
-    if (signal?.aborted === true) follow();
-    signal?.addEventListener("abort", follow);
-    void promise.then(resolve, reject).finally(() => signal?.removeEventListener("abort", follow));
+    if (signal.aborted) reject(signal.reason);
+    const waiting = waitingFor(signal);
+    waiting.rejects.add(reject);
+    const end = () => {
+      waiting.rejects.delete(reject);
+      if (waiting.rejects.size > 0) return;
+      signal.removeEventListener("abort", waiting.listener);
+      waitingBySignal.delete(signal);
+    };
+    void promise.then(resolve, reject).then(end);
   });
+}
+
+interface Waiting {
+  readonly rejects: Set<(reason: unknown) => void>;
+  readonly listener: () => void;
+}
+
+/** All calls share one listener: adding one to a signal takes time in proportion to those it has, and a folder has thousands of files. */
+const waitingBySignal = new WeakMap<AbortSignal, Waiting>();
+
+function waitingFor(signal: AbortSignal): Waiting {
+  const known = waitingBySignal.get(signal);
+  if (known !== undefined) return known;
+  const rejects = new Set<(reason: unknown) => void>();
+  const listener = () => {
+    for (const reject of rejects) reject(signal.reason);
+  };
+  signal.addEventListener("abort", listener);
+  const waiting = { rejects, listener };
+  waitingBySignal.set(signal, waiting);
+  return waiting;
 }
