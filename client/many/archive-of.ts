@@ -5,7 +5,7 @@ import { givenSha256, sha256Of } from "../sha256.ts";
 import { openSource, type Source } from "../source.ts";
 import { recordPrefix, sha256Keyword } from "../tar/digests.ts";
 import { paddingOf, type TarHeader } from "../tar/format.ts";
-import { tarEnd, tarHead } from "../tar/write.ts";
+import { TarHead, tarEnd } from "../tar/write.ts";
 
 /** A file to deposit among others; what it does not say is said for all. */
 export interface FileToPut extends FileTerms, Pick<PutOptions, "ifMatch" | "ifNoneMatch" | "sha256"> {
@@ -51,20 +51,18 @@ async function readAll(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): Pr
 
 /** The archive that deposits the files, with what each says of itself or `common` of all. */
 export function archiveOf(files: readonly SmallFile[], common: FileTerms): Uint8Array<ArrayBuffer> {
-  const parts = files.flatMap(({ name, file, bytes, sha256 }) => {
+  const entries = files.map(({ name, file, bytes, sha256 }) => {
     const records = recordsOf(file, common).set(sha256Keyword, sha256);
-    return [
-      tarHead({ name, sizeBytes: bytes.length, ...ownFactsIn(records), records }),
-      bytes,
-      tarEnd.subarray(0, paddingOf(bytes.length)),
-    ];
+    const { modifiedMs, mode } = ownFactsIn(records);
+    const head = new TarHead({ name, sizeBytes: bytes.length, modifiedMs, mode, records });
+    return { head, bytes, sizeBytes: head.sizeBytes + bytes.length + paddingOf(bytes.length) };
   });
-  parts.push(tarEnd);
-  const archive = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  const archive = new Uint8Array(entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, tarEnd.length));
   let at = 0;
-  for (const part of parts) {
-    archive.set(part, at);
-    at += part.length;
+  for (const { head, bytes, sizeBytes } of entries) {
+    head.writeTo(archive, at);
+    archive.set(bytes, at + head.sizeBytes);
+    at += sizeBytes;
   }
   return archive;
 }

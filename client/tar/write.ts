@@ -5,33 +5,64 @@ import { blockBytes, fields, isFolder, paddingOf, type TarHeader } from "./forma
 const encoder = new TextEncoder();
 /** What fits into the eleven octal digits of a header. */
 const largestOctal = 8 ** 11 - 1;
+const digestRecordBytes = recordText(recordsSha256Keyword, "0".repeat(64)).length;
 
 /** What an archive ends with. */
 export const tarEnd = new Uint8Array(2 * blockBytes);
 
-/**
- * What comes before the bytes of a file; behind them follow `paddingOf` zeros. If the records have a digest of the bytes,
- * they get a digest of their own.
- */
+/** What comes before the bytes of a file; behind them follow `paddingOf` zeros. */
 export function tarHead(header: TarHeader): Uint8Array<ArrayBuffer> {
-  const { name, sizeBytes, modifiedMs } = header;
-  const records = new Map(header.records);
-  const isPlain = name.length <= fields.name[1] && /^[ -~]*$/.test(name);
-  if (!isPlain) records.set("path", name);
-  if (sizeBytes > largestOctal) records.set("size", String(sizeBytes));
-  // A header has whole seconds from 1970 on.
-  const seconds = Math.floor(modifiedMs / 1000);
-  if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > largestOctal) records.set("mtime", secondsText(modifiedMs));
-  const own = { ...header, name: isPlain ? name : plainName(name) };
-  const type = isFolder(header) ? "5" : "0";
-  if (records.size === 0) return writeBlock(new Uint8Array(blockBytes), 0, own, type);
-  const lines = [...records].map(([keyword, value]) => recordText(keyword, value)).join("");
-  const digest = records.has(sha256Keyword) ? recordText(recordsSha256Keyword, sha256Of(encoder.encode(lines))) : "";
-  const text = encoder.encode(digest + lines);
-  const all = new Uint8Array(blockBytes + text.length + paddingOf(text.length) + blockBytes);
-  writeBlock(all, 0, { ...own, name: "PaxHeader", sizeBytes: text.length }, "x");
-  all.set(text, blockBytes);
-  return writeBlock(all, all.length - blockBytes, own, type);
+  const head = new TarHead(header);
+  const bytes = new Uint8Array(head.sizeBytes);
+  head.writeTo(bytes, 0);
+  return bytes;
+}
+
+/** The same for an archive in memory, where a buffer for each head would cost more than writing it. */
+export class TarHead {
+  readonly sizeBytes: number;
+  readonly #header: TarHeader;
+  readonly #type: "0" | "5";
+  /** The pax records. */
+  readonly #text: string;
+  readonly #textBytes: number;
+  /** Records that have a digest of the file get a digest of their own. */
+  readonly #digestBytes: number;
+
+  constructor(header: TarHeader) {
+    const { name, sizeBytes, modifiedMs } = header;
+    const records = new Map(header.records);
+    const isPlain = name.length <= fields.name[1] && /^[ -~]*$/.test(name);
+    if (!isPlain) records.set("path", name);
+    if (sizeBytes > largestOctal) records.set("size", String(sizeBytes));
+    // A header has whole seconds from 1970 on.
+    const seconds = Math.floor(modifiedMs / 1000);
+    if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > largestOctal) records.set("mtime", secondsText(modifiedMs));
+    this.#header = isPlain ? header : { ...header, name: plainName(name) };
+    this.#type = isFolder(header) ? "5" : "0";
+    let text = "";
+    for (const [keyword, value] of records) text += recordText(keyword, value);
+    this.#text = text;
+    this.#textBytes = utf8Bytes(text);
+    this.#digestBytes = records.has(sha256Keyword) ? digestRecordBytes : 0;
+    const paxBytes = this.#digestBytes + this.#textBytes;
+    this.sizeBytes = paxBytes === 0 ? blockBytes : blockBytes + paxBytes + paddingOf(paxBytes) + blockBytes;
+  }
+
+  /** `archive` has only zeros from `start` on. */
+  writeTo(archive: Uint8Array, start: number): void {
+    const header = this.#header;
+    writeBlock(archive, start + this.sizeBytes - blockBytes, header, this.#type);
+    if (this.#textBytes === 0) return;
+    const { mode, modifiedMs, records } = header;
+    const sizeBytes = this.#digestBytes + this.#textBytes;
+    writeBlock(archive, start, { name: "PaxHeader", sizeBytes, modifiedMs, mode, records }, "x");
+    const textAt = start + blockBytes + this.#digestBytes;
+    const text = archive.subarray(textAt, textAt + this.#textBytes);
+    encoder.encodeInto(this.#text, text);
+    if (this.#digestBytes === 0) return;
+    encoder.encodeInto(recordText(recordsSha256Keyword, sha256Of(text)), archive.subarray(start + blockBytes, textAt));
+  }
 }
 
 /** For programs that do not know pax headers. A shortened name must not begin with `/` or `../`. */
@@ -47,45 +78,51 @@ function secondsText(ms: number): string {
   return `${ms < 0 ? "-" : ""}${Math.trunc(Math.abs(ms) / 1000)}.${rest}`;
 }
 
+function utf8Bytes(text: string): number {
+  return /^[\n -~]*$/.test(text) ? text.length : encoder.encode(text).length;
+}
+
 /** The length at its beginning counts itself. */
 function recordText(keyword: string, value: string): string {
   const rest = ` ${keyword}=${value}\n`;
-  const restBytes = /^[ -~]*\n$/.test(rest) ? rest.length : encoder.encode(rest).length;
+  const restBytes = utf8Bytes(rest);
   let length = restBytes;
   while (length !== restBytes + String(length).length) length = restBytes + String(length).length;
   return `${length}${rest}`;
 }
 
 /** Writes a header into `all` from `start` on, where only zeros are. */
-function writeBlock(
-  all: Uint8Array<ArrayBuffer>,
-  start: number,
-  { name, mode, sizeBytes, modifiedMs }: TarHeader,
-  type: "0" | "5" | "x",
-): Uint8Array<ArrayBuffer> {
-  let sum = 0x20 * fields.checksum[1];
-  const put = (code: number, at: number) => {
-    all[start + at] = code;
-    sum += code;
-  };
-  const write = (text: string, at: number) => {
-    for (let place = 0; place < text.length; place++) put(text.charCodeAt(place), at + place);
-  };
-  const octal = (value: number, [at, length]: readonly [number, number]) => {
-    let left = value;
-    for (let place = at + length - 2; place >= at; place--) {
-      put(0x30 + (left % 8), place);
-      left = Math.floor(left / 8);
-    }
-  };
-  write(name, fields.name[0]);
-  octal(mode, fields.mode);
-  octal(0, fields.owner);
-  octal(0, fields.group);
-  octal(sizeBytes > largestOctal ? 0 : sizeBytes, fields.size);
-  octal(Math.min(largestOctal, Math.max(0, Math.floor(modifiedMs / 1000))), fields.modified);
-  write(type, fields.type);
-  write("ustar\x0000", fields.magic[0]);
-  write(`${sum.toString(8).padStart(6, "0")}\0 `, fields.checksum[0]);
-  return all;
+function writeBlock(all: Uint8Array, start: number, header: TarHeader, type: "0" | "5" | "x"): void {
+  const { name, mode, sizeBytes, modifiedMs } = header;
+  const seconds = Math.min(largestOctal, Math.max(0, Math.floor(modifiedMs / 1000)));
+  const sum =
+    0x20 * fields.checksum[1] +
+    writeText(all, start + fields.name[0], name) +
+    writeOctal(all, start, fields.mode, mode) +
+    writeOctal(all, start, fields.owner, 0) +
+    writeOctal(all, start, fields.group, 0) +
+    writeOctal(all, start, fields.size, sizeBytes > largestOctal ? 0 : sizeBytes) +
+    writeOctal(all, start, fields.modified, seconds) +
+    writeText(all, start + fields.type, type) +
+    writeText(all, start + fields.magic[0], "ustar\x0000");
+  writeText(all, start + fields.checksum[0], `${sum.toString(8).padStart(6, "0")}\0 `);
+}
+
+/** For ASCII. Returns the sum of its bytes. */
+function writeText(all: Uint8Array, at: number, text: string): number {
+  let sum = 0;
+  for (let place = 0; place < text.length; place++) sum += all[at + place] = text.charCodeAt(place);
+  return sum;
+}
+
+/** Fills a field but for its last byte. Returns the sum of the digits' bytes. */
+function writeOctal(all: Uint8Array, start: number, field: readonly [number, number], value: number): number {
+  const first = start + field[0];
+  let sum = 0;
+  let left = value;
+  for (let place = first + field[1] - 2; place >= first; place--) {
+    sum += all[place] = 0x30 + (left % 8);
+    left = Math.floor(left / 8);
+  }
+  return sum;
 }
