@@ -108,6 +108,20 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { verb: "s3Put", name: "alpha/a", size: 20 },
     { verb: "s3Delete", name: "alpha/a", version: 0 },
   ],
+  "a revert takes no file from a name that it reports as lost": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    { verb: "put", name: "alpha/a", size: 10 },
+    { verb: "move", name: "alpha/a", to: "alpha/d/b" },
+    { verb: "rule", folder: "alpha/d/", rules: { keepVersionsDays: 0 } },
+    { verb: "revertFolder", folder: "alpha/", back: 1 },
+  ],
+  "a revert takes no file from a name that it reports as unchanged": [
+    { verb: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    { verb: "put", name: "alpha/a", size: 10 },
+    { verb: "put", name: "alpha/d/b", size: 10 },
+    { verb: "move", name: "alpha/a", to: "alpha/d/b" },
+    { verb: "revertFolder", folder: "alpha/", back: 1 },
+  ],
 };
 
 for (const [claim, steps] of Object.entries(faults))

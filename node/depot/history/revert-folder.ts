@@ -63,11 +63,16 @@ export interface FolderReverted {
 }
 
 type Result = "reverted" | "removed" | "unchanged" | "lost" | "busy";
-/** What is to be done for a name. */
+interface CopyStep {
+  readonly type: "copy";
+  readonly source: FileRecord;
+  readonly preconditions: Preconditions;
+}
+/** What is to be done for a name. `copy`: the alternative to a command that takes the current file of another name. */
 type Step =
   | { readonly type: "nothing"; readonly result: Result }
-  | { readonly type: "command"; readonly result: Result; readonly command: FileCommand }
-  | { readonly type: "copy"; readonly source: FileRecord; readonly preconditions: Preconditions };
+  | { readonly type: "command"; readonly result: Result; readonly command: FileCommand; readonly copy?: CopyStep }
+  | CopyStep;
 
 /** In one entry of the log. */
 const commandsAtOnce = 256;
@@ -85,7 +90,7 @@ export async function revertFolder(options: RestoreOptions, request: FolderRever
   const repeated = request.isDryRun ? undefined : repeatedSteps(options, request);
   let [names, results] = [0, 0];
   for await (const { name, past } of pastsOf(options, request)) {
-    const planned = stepFor(options, request, { name, past, seen });
+    const planned = await sparingOthers(options, request, stepFor(options, request, { name, past, seen }), seen);
     const step = repeated?.(name, planned) ?? planned;
     await work.add(name, step);
     names += 1;
@@ -149,9 +154,24 @@ function stepFor(
     within: isExact === true ? undefined : grant.within(folder),
     seen,
   });
-  return command === undefined
-    ? { type: "copy", source, preconditions }
-    : { type: "command", result: "reverted", command };
+  const copy: CopyStep = { type: "copy", source, preconditions };
+  if (command === undefined) return copy;
+  return { type: "command", result: "reverted", command, ...(source.ended === undefined && { copy }) };
+}
+
+/** A name that the revert leaves as it is, because it is unchanged or lost, keeps its file: other names get a copy. */
+async function sparingOthers(
+  options: RestoreOptions,
+  request: FolderRevert,
+  step: Step,
+  seen: LogIndex,
+): Promise<Step> {
+  if (step.type !== "command" || step.copy === undefined) return step;
+  const { name } = step.copy.source;
+  const reader = new HistoryReader(sourceOf(options), { clientId: request.grant.clientId, of: { name }, wanted: 4 });
+  const finder = new PastFinder(request.to);
+  for (let entry = await reader.next(); entry !== undefined && finder.take(entry); ) entry = await reader.next();
+  return stepFor(options, request, { name, past: finder.past, seen }).type === "nothing" ? step.copy : step;
 }
 
 /** A copy that an earlier revert has made is as good as its source. */
@@ -201,7 +221,7 @@ class RevertWork {
   readonly #batches: BatchOrders;
   readonly #names: Record<Result, FileName[]> = { reverted: [], removed: [], unchanged: [], lost: [], busy: [] };
   #commands: (Extract<Step, { type: "command" }> & { readonly name: FileName })[] = [];
-  #copies: (Extract<Step, { type: "copy" }> & { readonly name: FileName })[] = [];
+  #copies: (CopyStep & { readonly name: FileName })[] = [];
 
   constructor(options: RestoreOptions, request: FolderRevert) {
     this.#options = options;
@@ -268,11 +288,7 @@ class RevertWork {
     }
   }
 
-  async #copy({
-    name,
-    source,
-    preconditions,
-  }: Extract<Step, { type: "copy" }> & { readonly name: FileName }): Promise<Result> {
+  async #copy({ name, source, preconditions }: CopyStep & { readonly name: FileName }): Promise<Result> {
     const { grant, hasLeft, whenLeft } = this.#request;
     const commands = this.#request.commands?.ofFile({ name, verb: "deposit" });
     try {
