@@ -29,7 +29,9 @@ export class ProposalRounds {
   #isBeginDue = false;
   /** The last entry of the newest round while that is under way. */
   #underWay: LogIndex | undefined;
-  #cancelPatience: () => void = () => undefined;
+  /** When this node's disk had that round. */
+  #syncedMs: number | undefined;
+  #cancelPatience: (() => void) | undefined;
 
   /** Commands of `fullBytes` begin a round of their own at once. */
   constructor(clock: Clock, fullBytes: number, append: Append) {
@@ -48,13 +50,14 @@ export class ProposalRounds {
     }
     if (this.#gatheredBytes >= this.#fullBytes) this.#begin();
     else if (this.#underWay === undefined) this.#beginSoon();
+    else this.#limitWait();
   }
 
   /** This node's disk has everything up to `index`. */
   synced(index: LogIndex): void {
     if (this.#underWay === undefined || index < this.#underWay) return;
-    this.#cancelPatience();
-    this.#cancelPatience = this.#clock.after(patienceMs, () => this.over());
+    this.#syncedMs ??= this.#clock.monotonicMs();
+    this.#limitWait();
   }
 
   /** A majority has everything up to `index`. */
@@ -64,9 +67,23 @@ export class ProposalRounds {
 
   /** The round is over: it is committed, or this node does not lead any more. */
   over(): void {
-    this.#cancelPatience();
-    this.#underWay = undefined;
+    this.#forgetRound();
     if (this.#gathered.length > 0) this.#beginSoon();
+  }
+
+  /** Sets a timer only when commands wait: a lone write needs none. */
+  #limitWait(): void {
+    if (this.#syncedMs === undefined || this.#gathered.length === 0 || this.#cancelPatience !== undefined) return;
+    const leftMs = this.#syncedMs + patienceMs - this.#clock.monotonicMs();
+    if (leftMs <= 0) this.over();
+    else this.#cancelPatience = this.#clock.after(leftMs, () => this.over());
+  }
+
+  #forgetRound(): void {
+    this.#cancelPatience?.();
+    this.#cancelPatience = undefined;
+    this.#syncedMs = undefined;
+    this.#underWay = undefined;
   }
 
   #beginSoon(): void {
@@ -85,7 +102,7 @@ export class ProposalRounds {
     this.#gathered = [];
     this.#proposers = [];
     this.#gatheredBytes = 0;
-    this.#cancelPatience();
+    this.#forgetRound();
     this.#underWay = this.#append(commands, proposers);
   }
 }

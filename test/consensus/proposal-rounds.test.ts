@@ -129,3 +129,15 @@ test("Rounds: each append names the proposers of its own commands, once each", a
   await turns();
   assert.deepEqual(named, [[n2, n1], [n3]]);
 });
+
+test("Rounds: a lone round sets no timer, and a command that comes after the patience does not wait for it", async (t) => {
+  const { clock, appended, rounds, add } = build();
+  const timers = t.mock.method(clock, "after").mock;
+  add("a");
+  await turns();
+  rounds.synced(logIndex(1));
+  clock.advance(5);
+  add("b");
+  await turns();
+  assert.deepEqual([appended, timers.callCount()], [["a", "b"], 0]);
+});
