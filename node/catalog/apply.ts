@@ -115,15 +115,15 @@ class Batch {
       ...this.#before,
       applied: this.#applied,
       configuration: this.#configuration,
-      totals: {
-        ...addFileTotals(before, files, 1),
-        ...formerAfter(before.former, former),
+      totals: Object.assign(addFileTotals(before, files, 1), formerAfter(before.former, former), {
         nodes: addNodeTotals(before.nodes, nodes),
-      },
+      }),
       digest: digestAfter(this.#before, changes),
     };
+    const writes = changes.map(writeOf);
+    writes.push(metaWrite(meta));
     return {
-      writes: [...changes.map(writeOf), metaWrite(meta)],
+      writes,
       meta,
       results: this.#results,
       tasks: draft.tasks,

@@ -35,6 +35,7 @@ import type {
   FileContext,
   FileRecord,
   MemberRecord,
+  Mutable,
   Outcome,
 } from "./types.ts";
 import { epochForAcl } from "./visibility.ts";
@@ -156,23 +157,28 @@ export function arrive(
 ): FileRecord {
   const { index, clientId, name, rules, time, current } = arrival;
   const at = Math.max(time.at, current?.updatedAt ?? 0, source?.updatedAt ?? 0);
-  const { createdAt = current?.createdAt ?? time.at, attributes: given, ...facts } = content;
+  const { createdAt = current?.createdAt ?? time.at, attributes: given } = content;
   const namedAt =
     inheritedNamedAt(draft, arrival) ??
     (current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current));
   const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time) : given;
-  const record: FileRecord = {
+  const { blob, holders, replicas, contentType } = content;
+  const record: Mutable<FileRecord> = {
     clientId,
     name,
-    ...facts,
+    blob,
+    contentType,
+    replicas,
     version: version(index),
     createdAt,
     updatedAt: at,
-    ...(attributes === undefined ? {} : { attributes }),
-    ...(namedAt === createdAt ? {} : { namedAt }),
-    ...(rules.s3Versions === "enabled" ? { s3Version: "own" } : {}),
-    ...(attributes?.isPublic === true ? { aclEpoch: epochForAcl(draft, index, clientId, name) } : {}),
+    holders,
   };
+  if (content.hasUsualCount === true) record.hasUsualCount = true;
+  if (attributes !== undefined) record.attributes = attributes;
+  if (namedAt !== createdAt) record.namedAt = namedAt;
+  if (rules.s3Versions === "enabled") record.s3Version = "own";
+  if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
   if (current !== undefined) retire(draft, arrival, current, asNoncurrent(arrival, current, "replaced"));
   draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
   if (record.s3Version === undefined) vacateNull(draft, arrival);

@@ -80,7 +80,7 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
   metadata: table(9, 2),
   tags: table(10, 2),
   // As a number, for it takes a third of the room.
-  sourceModifiedAt: { number: 11, level: 3, write: (at) => at && Date.parse(at), read: timeOf },
+  sourceModifiedAt: { number: 11, level: 3, write: timeField, read: timeOf },
   sourceMode: text(12, 3),
   partChecksums: text(13, 2),
   description: text(14, 3),
@@ -214,10 +214,18 @@ function untilOf(value: unknown): number {
   return until;
 }
 
+/** The time that was read last. A deposit writes it again at once, and parsing takes long. */
+let lastTime = { text: "", ms: 0 };
+
 /** Empty: the former one is removed. */
 function timeOf(value: unknown): string {
   if (value === "") return value;
   const time = new Date(typeof value === "number" ? value : Number.NaN);
   if (Number.isNaN(time.getTime())) throw malformed("a time", value);
-  return time.toISOString();
+  lastTime = { text: time.toISOString(), ms: time.getTime() };
+  return lastTime.text;
+}
+
+function timeField(text: string): number | "" {
+  return text && (text === lastTime.text ? lastTime.ms : Date.parse(text));
 }

@@ -129,7 +129,14 @@ function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes,
   const record = arrive(
     draft,
     arrival,
-    { blob: factsOf(deposit), holders, ...terms },
+    {
+      blob: factsOf(deposit),
+      holders,
+      replicas: terms.replicas,
+      hasUsualCount: terms.hasUsualCount,
+      contentType: terms.contentType,
+      attributes: terms.attributes,
+    },
     { requested: deposit.attributes },
   );
   discardCopies(draft, deposit, holders);

@@ -25,8 +25,8 @@ export interface EncodedProposal extends Pick<Proposal, "id" | "basis"> {
 /** @throws {InvariantError} */
 export function decodeCommitted(index: LogIndex, data: Uint8Array): EncodedProposal {
   return checked(index, () =>
-    decodeFields(data, "invalid-request", "a proposal", ([id, basis, ...fields]) => {
-      return { id: idOf(id), basis: logIndexOf(basis), fields };
+    decodeFields(data, "invalid-request", "a proposal", (all) => {
+      return { id: idOf(all[0]), basis: logIndexOf(all[1]), fields: all.slice(2) };
     }),
   );
 }

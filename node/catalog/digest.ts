@@ -17,18 +17,20 @@ export function digestHex(digest: Digest): string {
   return digest.map((lane) => lane.toString(16).padStart(8, "0")).join("");
 }
 
+/** Rows up to this size are put together here to be hashed. */
+const scratch = Buffer.allocUnsafeSlow(16 << 10);
+
 /** Adds up the digest of rows, from nothing or from where an earlier one stood. */
 export class DigestAccumulator {
-  readonly #lanes: Uint32Array;
-  #scratch: Buffer = Buffer.allocUnsafe(2048);
+  readonly #lanes: [number, number, number, number];
 
   constructor(start: Digest = emptyDigest) {
-    this.#lanes = Uint32Array.from(start);
+    this.#lanes = [start[0], start[1], start[2], start[3]];
   }
 
   get value(): Digest {
-    const [a = 0, b = 0, c = 0, d = 0] = this.#lanes;
-    return [a, b, c, d];
+    const lanes = this.#lanes;
+    return [lanes[0], lanes[1], lanes[2], lanes[3]];
   }
 
   /** Takes a row in; false for the meta row, which holds the digest itself and is left out. */
@@ -43,21 +45,22 @@ export class DigestAccumulator {
 
   #count(key: Uint8Array, value: Uint8Array, sign: 1 | -1): boolean {
     if (key.length === metaKeyText.length && keyText(key) === metaKeyText) return false;
-    const hashed = this.#rowHash(key, value);
-    // Each lane is a sum modulo 2^32: that is how a Uint32Array stores it.
-    for (let lane = 0; lane < 4; lane++) this.#lanes[lane] = (this.#lanes[lane] ?? 0) + sign * laneOf(hashed, lane);
+    const hashed = rowHash(key, value);
+    // Each lane is a sum modulo 2^32.
+    for (let lane = 0; lane < 4; lane++)
+      this.#lanes[lane] = ((this.#lanes[lane] ?? 0) + sign * laneOf(hashed, lane)) >>> 0;
     return true;
   }
+}
 
-  /** The sha256 of key length, key and value, one character per byte. The length keeps (ab, c) and (a, bc) apart. */
-  #rowHash(key: Uint8Array, value: Uint8Array): string {
-    const sizeBytes = 4 + key.length + value.length;
-    if (this.#scratch.length < sizeBytes) this.#scratch = Buffer.allocUnsafe(sizeBytes * 2);
-    this.#scratch.writeUInt32BE(key.length, 0);
-    this.#scratch.set(key, 4);
-    this.#scratch.set(value, 4 + key.length);
-    return hash("sha256", this.#scratch.subarray(0, sizeBytes), "latin1");
-  }
+/** The sha256 of key length, key and value, one character per byte. The length keeps (ab, c) and (a, bc) apart. */
+function rowHash(key: Uint8Array, value: Uint8Array): string {
+  const sizeBytes = 4 + key.length + value.length;
+  const bytes = sizeBytes <= scratch.length ? scratch : Buffer.allocUnsafe(sizeBytes);
+  bytes.writeUInt32BE(key.length, 0);
+  bytes.set(key, 4);
+  bytes.set(value, 4 + key.length);
+  return hash("sha256", bytes.subarray(0, sizeBytes), "latin1");
 }
 
 function laneOf(hashed: string, lane: number): number {

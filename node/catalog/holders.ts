@@ -88,7 +88,8 @@ export function growHolders(
   },
 ): readonly Holder[] {
   const { ranking, members, lane } = grow;
-  let counted = holders.filter((holder) => standingOf(holder, members) === "counted").length;
+  let counted = 0;
+  for (const holder of holders) if (standingOf(holder, members) === "counted") counted += 1;
   if (counted >= wanted) return holders;
   const placement = placementMembers(members).map(({ id }) => id);
   const grown = holders.map((holder) => {

@@ -84,9 +84,10 @@ const ofNode = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals }
 const ofNodes: Field<ReadonlyMap<NodeId, NodeTotals>> = {
   // In one order, however entries were cut into batches.
   write: (nodes) =>
-    [...nodes]
-      .sort(([one], [other]) => (one < other ? -1 : 1))
-      .map(([id, each]) => ofNode.write({ node: id, ...each })),
+    [...nodes.keys()].sort().map((id) => {
+      const { present, missing, doomed, bytes, missingBytes } = nodes.get(id) as NodeTotals;
+      return ofNode.write({ node: id, present, missing, doomed, bytes, missingBytes });
+    }),
   read: (value) =>
     new Map(distinctOf(value, ofNode.read, (each) => each.node).map(({ node: id, ...each }) => [id, each])),
 };
