@@ -9,6 +9,7 @@ import { addReleasedCommand, findReleasedCommand, takeReleasedCommands } from ".
 import type { CatalogView } from "../types.ts";
 import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
 import { appendAnswer, maxJournalledBytes, removeAnswerRow } from "./answer-rows.ts";
+import { CommandIndex } from "./command-index.ts";
 import { answerFlagAt, checkedRow, type RecentCommand, recordBytes } from "./command-rows.ts";
 import { answerRing, commandRing, indexAt, indexBytes, RingWriter } from "./ring.ts";
 
@@ -17,7 +18,8 @@ import { answerRing, commandRing, indexAt, indexBytes, RingWriter } from "./ring
  * any other, so digests, snapshots and backups need not know of the journal.
  */
 export class Journal {
-  readonly #view: CatalogView;
+  /** Where the commands of earlier applies are found. */
+  #view: CatalogView;
   readonly #draft: Draft;
   readonly #windowEntries: number;
   readonly #commands: RingWriter;
@@ -73,7 +75,20 @@ export class Journal {
   /** The entry that raises the level moves the ids. Answers stay in their rows until their commands are forgotten. */
   #migrate(): void {
     this.#hasRings = true;
-    for (const command of takeReleasedCommands(this.#draft)) this.#append(command, true);
+    takeReleasedCommands(this.#draft, (index, row, idAt) => {
+      const record = this.#commands.append(index, recordBytes - indexBytes);
+      for (let at = 0; at < uuidSizeBytes; at++) record[indexBytes + at] = row[idAt + at] ?? 0;
+      record[answerFlagAt] = 1;
+    });
+    this.#commands.flush();
+    // The store's index gets these rows only after this apply.
+    const commands = new CommandIndex();
+    for (let slot = 0; slot < commandRing.slots; slot++) {
+      const key = commandRing.keyOf(slot);
+      const row = this.#draft.get(key);
+      if (row !== undefined) commands.written(key, row);
+    }
+    this.#view = { get: (key) => this.#draft.get(key), commands };
   }
 }
 

@@ -2,10 +2,11 @@
  * Recent commands up to level 3: a hash table of rows, with each command in the row of its id's first bits. A new command removes
  * those of its row that have left the window.
  */
-import type { CommandId } from "../../base/ids.ts";
-import { checkedRow, commandAt, findInRow, type RecentCommand, releasedRecordBytes } from "../journal/command-rows.ts";
+import type { CommandId, LogIndex } from "../../base/ids.ts";
+import { checkedRow, findInRow, type RecentCommand, releasedRecordBytes } from "../journal/command-rows.ts";
 import { indexAt, indexBytes } from "../journal/ring.ts";
 import { commandKey, commandRowKey, commandRows } from "../keys.ts";
+import { commandWindowEntries } from "../limits.ts";
 import type { Overlay } from "../overlay.ts";
 import type { CatalogView } from "../types.ts";
 import { writeUuid } from "../uuid-bytes.ts";
@@ -28,16 +29,17 @@ export function addReleasedCommand(draft: Overlay, { index, id }: RecentCommand,
   draft.write(key, row);
 }
 
-/** Removes all rows, and returns their commands in log order. */
-export function takeReleasedCommands(draft: Overlay): readonly RecentCommand[] {
-  const commands: RecentCommand[] = [];
+/** Removes all rows, and calls `take` in log order with each command of the window: its index, and where its id is. */
+export function takeReleasedCommands(draft: Overlay, take: (index: LogIndex, row: Buffer, idAt: number) => void): void {
+  const commands: { readonly index: LogIndex; readonly row: Buffer; readonly at: number }[] = [];
   for (let number = 0; number < commandRows; number++) {
     const key = commandRowKey(number);
     const value = draft.get(key);
     if (value === undefined) continue;
     const row = checkedRow(value, releasedRecordBytes);
-    for (let at = 0; at < row.length; at += releasedRecordBytes) commands.push(commandAt(row, at));
+    for (let at = 0; at < row.length; at += releasedRecordBytes) commands.push({ index: indexAt(row, at), row, at });
     draft.write(key, undefined);
   }
-  return commands.sort((one, other) => one.index - other.index);
+  commands.sort((one, other) => one.index - other.index);
+  for (const { index, row, at } of commands.slice(-commandWindowEntries)) take(index, row, at + indexBytes);
 }
