@@ -1,7 +1,9 @@
 /**
  * Small deposits that wait at the same time pass all stages as one batch; a lone deposit is a batch of one.
  *
- *   add ──► gathered for a few ticks ──► one placement ──► one share of memory ──► one call to each holder ──► one submission
+ *   add ──► gathered ──► one placement ──► one share of memory ──► one call to each holder ──► one submission
+ *              ▲                                                                   │
+ *              └──────────────── what came meanwhile is the next batch ◄───────────┘
  *
  * A batch has the deposits of one key, so that clients stay apart in placement and memory, or the files of one archive, which
  * share a log entry too.
@@ -32,11 +34,15 @@ type PlacedWrite = Write & { readonly plan: CopyPlan };
 /** A batch fits into one call to a peer. */
 const maxWrites = 256;
 const maxBytes = 4 << 20;
+/** The longest that batches wait for the copies of those before them, whose holder may hang or be far away. */
+const maxHoldMs = 100;
 
 export class DepositBatches {
   readonly #options: BatchOptions;
   readonly #gathering: Gathering;
   #waiting: Write[] = [];
+  /** Resolves when the batches that began last have their copies; undefined once they have. */
+  #storing: Promise<unknown> | undefined;
 
   constructor(options: BatchOptions) {
     this.#options = options;
@@ -48,8 +54,19 @@ export class DepositBatches {
     // Computed at once, because holders compare this instead of the hash.
     const blob = { facts, bytes, checksum: checksumsOf(facts.blobId, bytes).tableCrc };
     return new Promise((respond) => {
-      if (this.#waiting.push({ deposit, blob, respond }) === 1) this.#gathering.after(() => this.#begin());
+      if (this.#waiting.push({ deposit, blob, respond }) === 1) void this.#beginSoon();
     });
+  }
+
+  /** Messages and syncs cost the same for one deposit and for many, so what comes while copies are made shares the next ones. */
+  async #beginSoon(): Promise<void> {
+    if (this.#storing !== undefined) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const cancel = this.#options.clock.after(maxHoldMs, resolve);
+      await Promise.race([this.#storing, promise]);
+      cancel();
+    }
+    this.#gathering.after(() => this.#begin());
   }
 
   #begin(): void {
@@ -57,21 +74,33 @@ export class DepositBatches {
     this.#waiting = [];
     this.#gathering.took(writes.length);
     const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
-    for (const group of groups.values())
-      for (const batch of bounded(group))
-        run(this.#options, batch).catch((error: unknown) => {
-          // A request that has its response already ignores this one.
-          const failure = Promise.reject(error);
-          failure.catch(() => undefined);
-          for (const { respond } of batch) respond(failure);
-        });
+    const batches = [...groups.values()].flatMap((group) => [...bounded(group)]);
+    const storing = Promise.all(batches.map((batch) => this.#run(batch))).then(() => {
+      if (this.#storing === storing) this.#storing = undefined;
+    });
+    this.#storing = storing;
+  }
+
+  /** Resolves when the batch has its copies, or has failed. */
+  async #run(batch: readonly Write[]): Promise<void> {
+    const fail = (error: unknown): void => {
+      const failure = Promise.reject(error);
+      failure.catch(() => undefined); // requests that have their response ignore it
+      for (const { respond } of batch) respond(failure);
+    };
+    try {
+      commitAll(this.#options, await store(this.#options, batch)).catch(fail);
+    } catch (error) {
+      fail(error);
+    }
   }
 }
 
-async function run(options: BatchOptions, batch: readonly Write[]): Promise<void> {
+/** Makes the copies, and returns the writes that have enough. The others go on alone. */
+async function store(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
   const writes = place(options, batch);
   const [first] = writes;
-  if (first === undefined) return;
+  if (first === undefined) return [];
   const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);
   const leave = await options.clients.travelling.enter(first.plan.clientId, sizeBytes, {
     whenLeft: whenAllLeft(writes),
@@ -86,7 +115,7 @@ async function run(options: BatchOptions, batch: readonly Write[]): Promise<void
     if (hasEnough(options, plan, made)) stored.push({ deposit, plan, made, respond });
     else respond(storeOnSpares(options, write, made).then((more) => commit(options, { deposit, plan, made: more })));
   }
-  await commitAll(options, stored);
+  return stored;
 }
 
 /** Chooses the same nodes for all, so that each gets one message. Refuses the writes for which there are too few. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { DepositoError } from "../../node/base/errors.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
@@ -77,4 +78,27 @@ test("Batches: clients do not share one", async (t) => {
   const grants = [cluster.grant, grantTo(client), cluster.grant, grantTo(client)];
   await Promise.all(grants.map((grant, at) => cluster.deposit(0, `f${at}`, someBytes(10), { grant, replicas: 1 })));
   assert.equal(stores.length, 2);
+});
+
+test("Batches: what comes while copies are made shares the next call, and is not held up by a holder that hangs", async (t) => {
+  const { cluster } = await start(t, 1);
+  const [reached, disk] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let calls = 0;
+  cluster.onCall = async ({ type }) => {
+    if (type !== "store" || ++calls > 1) return;
+    reached.resolve();
+    await disk.promise;
+  };
+  const deposit = (name: string) => cluster.deposit(0, name, someBytes(10), { replicas: 1 });
+  const hanging = deposit("hanging");
+  await reached.promise;
+  const later: ReturnType<typeof deposit>[] = [];
+  for (const name of ["a", "b", "c"]) {
+    later.push(deposit(name));
+    for (let ticks = 0; ticks < 20; ticks++) await setImmediate();
+  }
+  assert.deepEqual(await cluster.during(resultsOf(later)), ["created", "created", "created"]);
+  assert.equal(calls, 2);
+  disk.resolve();
+  await hanging;
 });
