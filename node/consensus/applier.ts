@@ -1,9 +1,9 @@
 import type { Clock } from "../base/clock.ts";
-import type { CommandId, LogIndex } from "../base/ids.ts";
+import type { LogIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply.ts";
+import { applyEntries, type CatalogMeta, type CommandResult, readMeta } from "../catalog/apply.ts";
 import type { ChangedRow } from "../catalog/overlay.ts";
-import type { MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
+import type { MemberRecord, TaskRow } from "../catalog/types.ts";
 import type { Entry, LogPosition } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
 import { type ApplyLimits, ApplyQueue } from "./apply-queue.ts";
@@ -14,7 +14,7 @@ import { depthOf, type QueueDepth } from "./queue-depth.ts";
 /** What one apply changed; reported once the catalog shows it. */
 export interface AppliedBatch {
   readonly applied: LogIndex;
-  readonly results: readonly { readonly id: CommandId; readonly outcome: Outcome }[];
+  readonly results: readonly CommandResult[];
   readonly tasks: readonly TaskRow[];
   readonly fileRows: readonly ChangedRow[];
   /** The members, when this apply changed them. */

@@ -13,6 +13,7 @@ export type CheckName =
   | "CommittedStays"
   | "ConfigurationKept"
   | "Contract"
+  | "DecidedOnce"
   | "DurableMajority"
   | "ElectedByMajority"
   | "ElectionRestriction"

@@ -40,6 +40,8 @@ export class ReplicaChecks {
   /** Nodes that had another disk before. */
   readonly #anew = new Set<NodeId>();
   readonly #commands = new Set<string>();
+  /** The entry that decided each command. */
+  readonly #decidedAt = new Map<string, number>();
   /** Where each file was last seen, and with how many verified copies. */
   readonly #files = new Map<BlobId, { readonly record: FileRecord; readonly present: number }>();
 
@@ -94,6 +96,7 @@ export class ReplicaChecks {
     if (this.#seen < 0) this.#seen = batch.applied - 1;
     const expired = batch.results.filter(({ outcome }) => outcome.type === "refused" && outcome.code === "expired");
     if (expired.length > 0) this.#coverage.count("commands expired", expired.length);
+    this.#checkDecidedOnce(batch, committed);
     this.#isCurrent = catalog !== undefined;
     if (catalog === undefined) {
       this.#seen = batch.applied;
@@ -112,6 +115,20 @@ export class ReplicaChecks {
     const meanwhile: Meanwhile = { lost: new Set(), fewest: new Map() };
     for (const command of commands) this.#checkCommand(command, catalog, meanwhile);
     this.#checkCopies(catalog, meanwhile);
+  }
+
+  /** A proposal that has not expired knows of all decisions after its basis. */
+  #checkDecidedOnce({ results }: AppliedBatch, committed: readonly (Entry | undefined)[]): void {
+    for (const { index, id, outcome } of results) {
+      const entry = committed[index];
+      if (index <= this.#seen || entry === undefined) continue;
+      if (outcome.type === "refused" && outcome.code === "expired") continue;
+      const first = this.#decidedAt.get(id);
+      must("DecidedOnce", first === undefined || first <= decodeProposal(entry.data).basis, () => {
+        return `command ${id} is decided at ${first} and again at ${index}`;
+      });
+      this.#decidedAt.set(id, index);
+    }
   }
 
   #proposalOf(entry: Entry): Proposal {

@@ -1,6 +1,7 @@
 import type { FaultName } from "../faults/fault.ts";
 import type { OtherName } from "../plan.ts";
 import type { CheckName } from "../violation.ts";
+import { journal } from "./journal.ts";
 import { linkedBlobs } from "./linked-blobs.ts";
 import { lostCopies } from "./lost-copies.ts";
 import { storedModel } from "./stored-model.ts";
@@ -55,6 +56,7 @@ const collected: readonly CheckName[] = ["OnlySyncedReplicas"];
 export const mutants: readonly Mutant[] = [
   ...lostCopies,
   ...storedModel,
+  ...journal,
   ...linkedBlobs,
   {
     name: "an entry of an older term is committed by counting (figure 8)",
@@ -197,7 +199,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a retry is applied twice",
-    foundBy: ["EqualCatalogs", "Invariant", "Linearizable", "SoleWinner"],
+    foundBy: ["DecidedOnce"],
     edits: [
       {
         file: "catalog/apply.ts",

@@ -1,0 +1,21 @@
+import type { Mutant } from "./mutants.ts";
+
+/** Bugs in the journal of recent commands. */
+export const journal: readonly Mutant[] = [
+  {
+    name: "journal: the index is not built at a start",
+    foundBy: ["DecidedOnce", "EqualCatalogs"],
+    edits: [
+      {
+        file: "storage/catalog-store.ts",
+        from: "for (const { key, value } of commands) this.commands.written(key, value);",
+        to: "",
+      },
+    ],
+  },
+  {
+    name: "journal: an apply does not know its own commands",
+    foundBy: ["DecidedOnce", "EqualCatalogs"],
+    edits: [{ file: "catalog/journal/journal.ts", from: "this.#added.set(id, index);", to: "" }],
+  },
+];
