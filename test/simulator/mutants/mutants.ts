@@ -230,7 +230,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "consensus/replicated-catalog.ts",
-        from: "if (levelOfCommand(command) > level)",
+        from: "if (levelOfCommand(order) > level)",
         to: "if (Number.isNaN(level))",
       },
     ],
