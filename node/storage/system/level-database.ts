@@ -111,7 +111,10 @@ class DatabaseReader implements LevelReader {
   get(key: Uint8Array): Uint8Array | undefined {
     this.#requireSound();
     try {
-      return this.#database.getSync(key, { snapshot: this.#snapshot });
+      // Without options `level` takes a faster path.
+      return this.#snapshot === undefined
+        ? this.#database.getSync(key)
+        : this.#database.getSync(key, { snapshot: this.#snapshot });
     } catch (error) {
       throw readFailure(error);
     }
