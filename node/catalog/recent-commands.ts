@@ -10,7 +10,7 @@ import {
   releasedRecordBytes,
 } from "./journal/command-rows.ts";
 import { commandRing } from "./journal/ring.ts";
-import { commandKey, commandRows, commandSlotOf, everyCommand } from "./keys.ts";
+import { commandKey, commandRows, commandSlotOf, everyCommand, levelKey } from "./keys.ts";
 import { hasJournal } from "./level.ts";
 import { refuse } from "./preconditions.ts";
 import { findReleasedCommand } from "./released/recent-commands.ts";
@@ -44,11 +44,11 @@ export function findInJournal(view: CatalogView, id: CommandId, firstBytes: numb
 
 /** Where another node's catalog has a command that was decided between `from` and `through`; fetches as few rows as it can. */
 export async function fetchIndexOfCommand(
-  level: number,
   { id, from, through }: { readonly id: CommandId; readonly from: LogIndex; readonly through: LogIndex },
   fetchRow: (key: Uint8Array) => Promise<Uint8Array | undefined>,
 ): Promise<LogIndex | undefined> {
-  if (!hasJournal(level))
+  const levelRow = await fetchRow(levelKey);
+  if (!hasJournal(readLevel({ get: () => levelRow })))
     return findInRow(await fetchRow(commandKey(id)), releasedRecordBytes, id, uuidSizeBytes)?.index;
   for (let block = commandRing.blockOf(through); block >= commandRing.blockOf(from); block--) {
     const found = findInRow(await fetchRow(commandRing.keyOf(block)), recordBytes, id, uuidSizeBytes);

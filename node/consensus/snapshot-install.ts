@@ -139,9 +139,9 @@ class Transfer {
     // Fetched before anything is created on disk, because often there is no source yet.
     const first = await this.#next(undefined);
     // Before anything else of it is read: rows of a newer release may be of another form.
-    const level = readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
+    readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
     this.#checkLife(first);
-    await this.#checkNewest(first, level);
+    await this.#checkNewest(first);
     // An older release sends all rows whatever it is told, and a small catalog has come already.
     const comesWhole = first.through === undefined || first.last;
     if (comesWhole) await this.#draft.discard();
@@ -220,14 +220,14 @@ class Transfer {
   }
 
   /** A group without the last command that this node knows has lost it, and this node may have the only copy. */
-  async #checkNewest({ session, applied }: SnapshotChunk, level: number): Promise<void> {
+  async #checkNewest({ session, applied }: SnapshotChunk): Promise<void> {
     const { newest, self } = this.#pull;
     if (newest === undefined || applied - newest.from >= newest.windowEntries) return;
     const { from, through } = newest;
     // A node that has just started may still have to apply it.
     if (applied < through)
       throw new DepositoError("peer-refused", `the catalog of ${this.#source} is at ${applied}, before ${through}`);
-    const index = await fetchIndexOfCommand(level, newest, async (wanted) => {
+    const index = await fetchIndexOfCommand(newest, async (wanted) => {
       const { rows } = await this.#next({ session, after: keyBefore(wanted) });
       return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;
     });

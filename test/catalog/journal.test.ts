@@ -141,10 +141,8 @@ test("Journal: the newest command is found, and found again in the rows of anoth
     const reader = { get: (key: Uint8Array) => catalog.get(key), range: async (range: never) => catalog.range(range) };
     assert.deepEqual(await newestCommand(reader), all.at(-1));
     const fetch = (id: CommandId) =>
-      fetchIndexOfCommand(
-        readLevel(catalog),
-        { id, from: logIndex(ringEntries - 70), through: catalog.next },
-        async (key) => catalog.get(key),
+      fetchIndexOfCommand({ id, from: logIndex(ringEntries - 70), through: catalog.next }, async (key) =>
+        catalog.get(key),
       );
     for (const { id, index } of all) assert.equal(await fetch(id), index);
     assert.equal(await fetch(newId()), undefined);
