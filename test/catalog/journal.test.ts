@@ -11,7 +11,6 @@ import { currentLevel } from "../../node/catalog/level.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { commandLike, fetchIndexOfCommand, indexOfCommand, newestCommand } from "../../node/catalog/recent-commands.ts";
-import { readLevel } from "../../node/catalog/tables.ts";
 import type { Command, FileCommand } from "../../node/catalog/types.ts";
 import { RequestCommands } from "../../node/depot/request-commands.ts";
 import type { Entry } from "../../node/raft/types.ts";
