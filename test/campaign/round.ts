@@ -9,6 +9,8 @@ import { sha256Of } from "../support/sha256.ts";
 import { auditAnswers } from "./answer-audit.ts";
 import type { Coverage } from "./coverage.ts";
 import { auditDisks } from "./disk-audit.ts";
+import type { Fault } from "./fault.ts";
+import { allFaults } from "./faults.ts";
 import { supervise, type UnaskedEnd } from "./grips.ts";
 import { waitHealed } from "./heal.ts";
 import { auditHistory } from "./history-audit.ts";
@@ -27,6 +29,8 @@ export interface RoundOptions {
   readonly seed: number;
   /** How long faults strike; the audits come after. With 0 there is nothing but a start and the audits. */
   readonly durationMs: number;
+  /** The faults to draw from; all of them by default. */
+  readonly faults?: readonly Fault[];
   readonly coverage: Coverage;
   /** Ends the faults early; the audits are done all the same. */
   readonly stop: AbortSignal;
@@ -138,7 +142,7 @@ class Round {
 
   /** Clients, writers and faults, for as long as the round shall last; every fault is undone at the end. */
   async hurt(): Promise<void> {
-    const { testbed, tag, seed, durationMs, coverage, stop } = this.#options;
+    const { testbed, tag, seed, durationMs, faults = allFaults, coverage, stop } = this.#options;
     const { ledger } = testbed;
     const [client, recorder, byLibrary] = this.#started();
     const shared = { names: this.#names, count: clients, nodes: () => this.#nodes };
@@ -146,7 +150,7 @@ class Round {
     const before = { acknowledged: ledger.totals.acknowledged, surprises: ledger.surprises.length };
     const failed = (fault: string, error: unknown) => this.violate("not healed", `${fault}: ${String(error)}`);
     const busy = await Promise.allSettled([
-      storm(testbed, { seed, coverage, end, failed }),
+      storm(testbed, { faults, seed, coverage, end, failed }),
       runClients({ ...shared, recorder, tag, seed, end }),
       runClients({ ...shared, recorder: byLibrary, tag: `${tag}l`, seed: seed + clients, end }),
       client.renew(seededRandom(seed), end),
@@ -173,7 +177,7 @@ class Round {
     this.#violations.push(...audit.violations);
     this.#reads = audit.reads;
     this.#violations.push(...(await auditAnswers(client, this.#nodes, this.#options.tag)));
-    // Reading brought damage to light, since a node reads its own replica first; that is mended now.
+    await this.#verifyStruck();
     const listed = await auditTidiness(client, testbed);
     this.#violations.push(...listed.violations);
     this.#records = listed.records;
@@ -210,6 +214,19 @@ class Round {
       replicas: this.#replicas,
     };
     return { violations: this.#violations, tally, history };
+  }
+
+  /**
+   * Makes the holders notice damaged replicas, so that repair replaces them. Reading is not enough: a node serves a small
+   * file from its cache, and the scrub may come after the round has ended.
+   */
+  async #verifyStruck(): Promise<void> {
+    const [client] = this.#started();
+    const { ledger, rules } = this.#options.testbed;
+    for (const { name, sha256 } of ledger.unchanged()) {
+      if (!rules.isStruck(sha256)) continue;
+      for (const node of this.#nodes) await client.verify(node, name).catch(() => undefined); // the disk audit judges
+    }
   }
 
   /** The last word of the history on each name; what it says stands in the ledger from now on. */

@@ -2,10 +2,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { between, pick, seededRandom } from "../support/seeded-random.ts";
 import type { Coverage } from "./coverage.ts";
 import type { Fault } from "./fault.ts";
-import { allFaults } from "./faults.ts";
 import type { Testbed } from "./testbed.ts";
 
 export interface StormOptions {
+  readonly faults: readonly Fault[];
   /** Draws kinds, pauses, durations and victims. */
   readonly seed: number;
   readonly coverage: Coverage;
@@ -19,7 +19,7 @@ const meanWaitMs = { from: 700, to: 1800 };
 const mostAtOnce = 5;
 
 /** Lets faults strike, one over the other, until `end`; resolves once all of them are undone. */
-export async function storm(testbed: Testbed, { seed, coverage, end, failed }: StormOptions): Promise<void> {
+export async function storm(testbed: Testbed, { faults, seed, coverage, end, failed }: StormOptions): Promise<void> {
   const random = seededRandom(seed);
   const waitMs = { from: 0, to: 2 * between(meanWaitMs, random) };
   const strike = async (fault: Fault, lastsMs: number, ownSeed: number) => {
@@ -31,7 +31,7 @@ export async function storm(testbed: Testbed, { seed, coverage, end, failed }: S
   };
   const underWay = new Set<Promise<void>>();
   while (!end.aborted) {
-    const fault = pick(allFaults, random);
+    const fault = pick(faults, random);
     const lastsMs = between(fault.lastsMs, random);
     const ownSeed = Math.floor(random() * 2 ** 32);
     await rest(between(waitMs, random), end);

@@ -28,3 +28,16 @@ test("Linearizability: files stay linearizable, and all that was acknowledged st
   assert.ok(answered >= leastAnswered, `${answered} operations were answered`);
   assert.ok(coverage.count >= 5, "too few faults struck");
 });
+
+test("Linearizability: replicas removed under a running node are replaced, also those that it has cached", async (t) => {
+  const testbed = await openTestbed(3);
+  t.after(() => testbed.close("remove"));
+  const faults = allFaults.filter(({ name }) => name === "remove replicas by hand");
+  const coverage = new Coverage(faults.map(({ name }) => name));
+  for (let round = 0; round < mostRounds && coverage.count === 0; round++) {
+    const own = { tag: `r${round}`, seed: seed + round };
+    const { violations } = await runRound({ testbed, ...own, durationMs: 6000, faults, coverage, stop: t.signal });
+    assert.deepEqual(violations, []);
+  }
+  assert.ok(coverage.count > 0, "no replica was removed");
+});

@@ -132,6 +132,11 @@ export class ApiClient {
     return this.send(node, "GET", `/v1/records/${encodeName(name)}`, { limitMs: options.limitMs });
   }
 
+  /** The record, after every holder has read its replica from disk. */
+  verify(node: string, name: string): Promise<Reply> {
+    return this.send(node, "GET", `/v1/records/${encodeName(name)}?verify=true`, {});
+  }
+
   edit(
     node: string,
     name: string,
