@@ -53,9 +53,10 @@ export function inBatches(options: ManyOptions, depot: SingleVerbs): ManyVerbs {
   return {
     async depositMany(asked, files) {
       if (!hasBatches()) return await singly.depositMany(asked, files);
-      const repeat = ({ name, bytes }: SmallDeposit) => {
+      const repeat = ({ name, bytes, declaredSha256 }: SmallDeposit) => {
         const { clientId } = asked.grant;
-        const hasBytes = (record: FileRecord | undefined) => record?.blob.sha256 === hash("sha256", bytes);
+        const hasBytes = (record: FileRecord | undefined) =>
+          record?.blob.sha256 === (declaredSha256 ?? hash("sha256", bytes));
         const effect = asked.commands?.formerDeposit(catalog, name, () => hasBytes(readFile(catalog, clientId, name)));
         return effect && { outcome: outcomeOf(effect), record: asItWas(catalog, clientId, name, hasBytes) };
       };

@@ -35,13 +35,13 @@ export async function eachOf<Item, Answer>(
 export async function depositOne(
   depot: Pick<Depot, "deposit">,
   asked: Asked,
-  { bytes, ...file }: SmallDeposit,
+  { bytes, declaredSha256, ...file }: SmallDeposit,
 ): Promise<DepositAnswer> {
-  const declared = { declaredBytes: bytes.length, declaredSha256: undefined };
   return await depot.deposit({
     ...asked,
     ...file,
-    ...declared,
+    declaredBytes: bytes.length,
+    declaredSha256,
     body: onePiece(bytes),
     bodyAwaited: false,
     wantBody: () => undefined,

@@ -23,6 +23,7 @@ export interface AskedOfMany extends Pick<Asked, "grant" | "hasLeft" | "whenLeft
 /** A small file with its bytes. */
 export interface SmallDeposit extends Pick<DepositRequest, "name" | "terms" | "preconditions"> {
   readonly bytes: Uint8Array;
+  readonly declaredSha256?: Sha256 | undefined;
 }
 
 /** What many requests for single files could ask as well. */

@@ -1,4 +1,3 @@
-import { sha256Of } from "../../../../client/sha256.ts";
 import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
 import { askedOf } from "../../../depot/many/one-by-one.ts";
@@ -115,7 +114,7 @@ export class ArchiveReceiver {
     const file = orRefused(() => fileIn(entry, this.#common));
     if ("refusal" in file) return this.#gather(name, file);
     if (entry.sizeBytes <= smallBytes && !this.#passed.has(name))
-      return this.#gather(name, withBytes(file, await this.#reader.whole()));
+      return this.#gather(name, { ...file, bytes: await this.#reader.whole() });
     this.#sendGathered();
     await this.#pass(name, file, entry.sizeBytes);
   }
@@ -189,15 +188,6 @@ export class ArchiveReceiver {
     yield received.slice(0, refusals.indexOf(refusal));
     throw refusal;
   }
-}
-
-/** Checks the digest of a small file; that of a larger one is checked by its deposit. */
-function withBytes({ declaredSha256, ...file }: ArchivedFile, bytes: Uint8Array): SmallDeposit | Refused {
-  const sha256 = declaredSha256 && sha256Of(bytes);
-  if (sha256 === declaredSha256) return { ...file, bytes };
-  return {
-    refusal: new DepositoError("digest-mismatch", `declared sha-256 ${declaredSha256}, but the file has ${sha256}`),
-  };
 }
 
 function afterRefused(code: ErrorCode): DepositoError {
