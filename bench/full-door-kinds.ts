@@ -1,5 +1,5 @@
 import { request } from "undici";
-import { basic, type Credentials } from "../cli/local/cluster-api.ts";
+import { basicAuth, type Credentials } from "../cli/local/cluster-api.ts";
 import { signRequest } from "../test/s3/support/sign-request.ts";
 
 const mib = 2 ** 20;
@@ -34,7 +34,7 @@ export interface Kind {
 const nothing = new Uint8Array();
 const bytes = (sizeBytes: number): Uint8Array => Buffer.alloc(sizeBytes, "deposito ");
 
-interface Asked {
+interface RequestContext {
   readonly method: string;
   readonly path: (number: number) => string;
   readonly headers?: (number: number) => Readonly<Record<string, string | number>>;
@@ -46,11 +46,11 @@ function headOf(method: string, path: string, fields: Readonly<Record<string, st
 }
 
 /** Of a request to the API. */
-function native({ method, path, headers }: Asked): Pick<Kind, "door" | "head"> {
+function native({ method, path, headers }: RequestContext): Pick<Kind, "door" | "head"> {
   return {
     door: "api",
     head: ({ credentials }, _doors, number) =>
-      headOf(method, path(number), { host: "n1", authorization: basic(credentials), ...headers?.(number) }),
+      headOf(method, path(number), { host: "n1", authorization: basicAuth(credentials), ...headers?.(number) }),
   };
 }
 

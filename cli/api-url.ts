@@ -1,9 +1,9 @@
-import { urlAt } from "../node/base/addresses.ts";
+import { baseUrlOf } from "../node/base/addresses.ts";
 
 /** The URL of a node's API, by its configuration. */
 export function apiUrl(
   { api }: { readonly api: { readonly host: string; readonly port: number } },
   isSecure = false,
 ): string {
-  return urlAt(api, { isSecure });
+  return baseUrlOf(api, { isSecure });
 }

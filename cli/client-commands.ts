@@ -33,7 +33,7 @@ import { exitCodes } from "./exit-codes.ts";
 import { withOptionRules } from "./option-rules.ts";
 
 /** The groups of commands in the help. */
-const groups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
+const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
   "Files:": [
     addPut,
     addGet,
@@ -61,7 +61,7 @@ const groups: Readonly<Record<string, readonly ((program: Command) => void)[]>> 
 
 /** Adds every command that speaks to a cluster as a client or an operator. */
 export function addClientCommands(program: Command): void {
-  for (const [title, commands] of Object.entries(groups)) {
+  for (const [title, commands] of Object.entries(helpGroups)) {
     program.commandsGroup(title);
     for (const add of commands) add(program);
   }

@@ -1,6 +1,6 @@
-import { heldBackBy } from "../client/held-back.ts";
+import { outdatedNodes } from "../client/held-back.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../client/index.ts";
-import { addressText } from "../node/base/addresses.ts";
+import { formatAddress } from "../node/base/addresses.ts";
 import { sizeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
@@ -11,22 +11,22 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   const lines = [
     output.styled(
       "bold",
-      leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.led(cluster, leader, term),
+      leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.withLeader(cluster, leader, term),
     ),
     quorumText(nodes, output),
     replicasText(status, output),
   ];
   if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
-  const older = heldBackBy(status);
-  if (older.length > 0) lines.push(output.styled("yellow", texts.cluster.heldBack(older.join(", "))));
-  const ends = certificateText(nodes, output);
-  if (ends !== undefined) lines.push(ends);
+  const outdated = outdatedNodes(status);
+  if (outdated.length > 0) lines.push(output.styled("yellow", texts.cluster.upgradePending(outdated.join(", "))));
+  const certificateLine = certificateText(nodes, output);
+  if (certificateLine !== undefined) lines.push(certificateLine);
   const { columns } = texts;
   const head = [columns.node, columns.role, columns.zone, columns.state, columns.lag];
   const more = [columns.replicas, columns.used, columns.free, columns.address];
   const table = await output.table(
     [...head, ...more],
-    nodes.map((node) => row(node, leader, output)),
+    nodes.map((node) => nodeRow(node, leader, output)),
   );
   return [...lines, "", ...table];
 }
@@ -52,26 +52,26 @@ function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, ou
   if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
   // The replicas include theirs.
   if (formerVersions !== undefined && formerVersions.count > 0)
-    parts.push(cluster.formerVersions(formerVersions.count, sizeText(formerVersions.bytes, locale)));
+    parts.push(cluster.noncurrentVersions(formerVersions.count, sizeText(formerVersions.bytes, locale)));
   return parts.join(", ");
 }
 
-const soonMs = 14 * 86_400_000;
+const expiryWarningMs = 14 * 86_400_000;
 
 /** When the first certificate of the nodes ends. */
 function certificateText(nodes: readonly ClusterNodeJson[], output: Output): string | undefined {
-  const all = nodes.flatMap(({ id, certificateEnds }) => (certificateEnds ? [{ id, ends: certificateEnds }] : []));
-  const [first] = all.sort((one, other) => Date.parse(one.ends) - Date.parse(other.ends));
+  const expiries = nodes.flatMap(({ id, certificateEnds }) => (certificateEnds ? [{ id, ends: certificateEnds }] : []));
+  const [first] = expiries.sort((one, other) => Date.parse(one.ends) - Date.parse(other.ends));
   if (first === undefined) return undefined;
-  const leftMs = Date.parse(first.ends) - Date.now();
+  const remainingMs = Date.parse(first.ends) - Date.now();
   const text = output.texts.cluster.certificate(first.ends.slice(0, 10), first.id);
-  return leftMs > soonMs ? text : output.styled(leftMs > 0 ? "yellow" : "red", text);
+  return remainingMs > expiryWarningMs ? text : output.styled(remainingMs > 0 ? "yellow" : "red", text);
 }
 
-function row(node: ClusterNodeJson, leader: string | null, output: Output): (string | number)[] {
+function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): (string | number)[] {
   const { conditions, roles, locale } = output.texts;
   const { id, role, membership, zone, condition, progress, replicas, bytes, freeBytes, api } = node;
-  const part =
+  const roleText =
     id === leader
       ? roles.leader
       : membership === "voter"
@@ -83,13 +83,13 @@ function row(node: ClusterNodeJson, leader: string | null, output: Output): (str
   const colour = condition === "up" ? "green" : condition === "draining" || condition === "leaving" ? "yellow" : "red";
   return [
     id,
-    part,
+    roleText,
     zone,
     output.styled(colour, conditions[condition]),
     id === leader ? 0 : (progress?.lag ?? "-"),
     replicas.present,
     size(bytes),
     size(freeBytes),
-    addressText(api),
+    formatAddress(api),
   ];
 }

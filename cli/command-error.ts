@@ -1,18 +1,18 @@
-import type { Ending } from "./exit-codes.ts";
+import type { ExitReason } from "./exit-codes.ts";
 
 /** A command cannot continue for a local reason. */
 export class CommandError extends Error {
-  readonly ending: Ending;
+  readonly exitReason: ExitReason;
   /** The message, in one line or several. */
   readonly lines: readonly string[];
   /** What to do about it. */
   readonly hint: string | undefined;
 
-  constructor(ending: Ending, message: string | readonly string[], hint?: string) {
+  constructor(exitReason: ExitReason, message: string | readonly string[], hint?: string) {
     const lines = [message].flat();
     super(lines.join("\n"));
     this.lines = lines;
-    this.ending = ending;
+    this.exitReason = exitReason;
     this.hint = hint;
   }
 }

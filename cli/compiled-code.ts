@@ -5,6 +5,6 @@ import { cacheFolder } from "./own-folders.ts";
  * Keeps compiled code for the next start, which then takes half the processor time. It is kept only below the user's own home,
  * where no other user can plant code.
  */
-export function keepCompiledCode(): void {
+export function useCompileCache(): void {
   enableCompileCache(cacheFolder(process.env));
 }

@@ -1,7 +1,7 @@
 import type { Session } from "./session.ts";
 
 /** Whether a person can answer a question. */
-export function canAsk({ output }: Session): boolean {
+export function canPrompt({ output }: Session): boolean {
   return process.stdin.isTTY && !output.isJson;
 }
 

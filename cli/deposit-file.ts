@@ -1,46 +1,55 @@
 import { statSync } from "node:fs";
 import type { DepositAnswerJson } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
-import { failedCondition } from "./found-name.ts";
-import type { KnownFile } from "./known-files.ts";
-import { pieceBytes } from "./local-files.ts";
-import { ownFacts, saidOfSource } from "./own-facts.ts";
-import type { Transfer } from "./progress.ts";
-import { untilReplicated } from "./replicas.ts";
+import { isPreconditionFailure } from "./found-name.ts";
+import type { FileWithRecord } from "./known-files.ts";
+import { chunkBytes } from "./local-files.ts";
+import { attributesFromStats, toSourceMetadata } from "./own-facts.ts";
+import type { TransferProgress } from "./progress.ts";
+import { waitForReplicas } from "./replicas.ts";
 import type { Session } from "./session.ts";
-import { alreadyDone, type DepositWishes, keepStanding } from "./standing-file.ts";
-import { type SteadyFile, steadyFile } from "./steady-file.ts";
+import { type DepositSettings, depositIfUnchanged, findMatchingDeposit } from "./standing-file.ts";
+import { readStableFile, type StableFile } from "./steady-file.ts";
 
 /**
  * Deposits one file of this machine, with its time and permissions; one that the cluster has already, byte for byte, is not sent again.
  */
 export async function depositFile(
   session: Session,
-  known: KnownFile,
-  wishes: DepositWishes,
-  transfer: Transfer,
+  entry: FileWithRecord,
+  settings: DepositSettings,
+  transfer: TransferProgress,
 ): Promise<DepositAnswerJson> {
-  const { path, name, sizeBytes: listedBytes = 0 } = known.file;
-  if (listedBytes > pieceBytes) transfer.phase(session.output.texts.progress.reading);
+  const { path, name, sizeBytes: listedBytes = 0 } = entry.file;
+  if (listedBytes > chunkBytes) transfer.phase(session.output.texts.progress.reading);
   // As they are now: the file may have been changed since it was found.
-  const standing =
-    known.record && (await keepStanding(session, known, { ...wishes, ...saidOfSource(ownFacts(statSync(path))) }));
-  if (standing !== undefined) {
-    transfer.moved(standing.size);
-    return await untilReplicated(session, standing, transfer, wishes.waitMs ?? 0);
+  const existing =
+    entry.record &&
+    (await depositIfUnchanged(session, entry, {
+      ...settings,
+      ...toSourceMetadata(attributesFromStats(statSync(path))),
+    }));
+  if (existing !== undefined) {
+    transfer.update(existing.size);
+    return await waitForReplicas(session, existing, transfer, settings.waitMs ?? 0);
   }
-  const steady = await steadyFile(path, session.signal);
+  const snapshot = await readStableFile(path, session.signal);
   try {
-    return await deposit(session, { name, ...steady }, { ...wishes, ...saidOfSource(steady.own) }, transfer);
+    return await depositSource(
+      session,
+      { name, ...snapshot },
+      { ...settings, ...toSourceMetadata(snapshot.attributes) },
+      transfer,
+    );
   } catch (error) {
-    const done = failedCondition(error) ? await alreadyDone(session, known, wishes) : undefined;
+    const done = isPreconditionFailure(error) ? await findMatchingDeposit(session, entry, settings) : undefined;
     if (done === undefined) throw error;
-    return await untilReplicated(session, done, transfer, wishes.waitMs ?? 0);
+    return await waitForReplicas(session, done, transfer, settings.waitMs ?? 0);
   }
 }
 
 /** Deposits bytes from wherever they come. */
-export async function deposit(
+export async function depositSource(
   session: Session,
   {
     name,
@@ -48,12 +57,12 @@ export async function deposit(
     sizeBytes,
     sha256,
     identity,
-  }: Pick<SteadyFile, "source" | "sha256" | "identity"> & {
+  }: Pick<StableFile, "source" | "sha256" | "identity"> & {
     readonly name: string;
     readonly sizeBytes?: number;
   },
-  { waitMs = 0, ...others }: DepositWishes,
-  transfer: Transfer,
+  { waitMs = 0, ...others }: DepositSettings,
+  transfer: TransferProgress,
 ): Promise<DepositAnswerJson> {
   const { texts } = session.output;
   // The cluster takes such names for S3's sake, but no file on this machine could have one.
@@ -64,23 +73,23 @@ export async function deposit(
       "--prefix photos/ deposits files under their own names in a folder",
     );
   const { pausedUploads } = session;
-  const answer = await session.together().put(name, session.rate.source(source, session.signal), {
+  const result = await session.batch().put(name, session.rate.source(source, session.signal), {
     ...others,
     size: sizeBytes,
     sha256,
     signal: session.signal,
     paused: pausedUploads.take(name, identity),
-    onBegun: identity === undefined ? undefined : (upload) => pausedUploads.keep(name, { ...upload, identity }),
+    onBegun: identity === undefined ? undefined : (upload) => pausedUploads.save(name, { ...upload, identity }),
     onPaused: (upload) => {
-      pausedUploads.keep(name, upload);
+      pausedUploads.save(name, upload);
       session.output.note(texts.uploadPaused(name));
     },
     onProgress: ({ bytes, total }) => {
-      transfer.moved(bytes, total);
+      transfer.update(bytes, total);
       if (bytes === total) transfer.phase(texts.progress.syncing);
     },
   });
   if (identity !== undefined) pausedUploads.take(name);
-  if (sizeBytes !== undefined) transfer.moved(sizeBytes);
-  return await untilReplicated(session, answer, transfer, waitMs);
+  if (sizeBytes !== undefined) transfer.update(sizeBytes);
+  return await waitForReplicas(session, result, transfer, waitMs);
 }

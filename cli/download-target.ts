@@ -35,7 +35,7 @@ export class ReportedLinks {
   }
 
   /** Runs `write`, and passes on what it throws, except the refusal of a link that has been reported. */
-  async once(write: () => Promise<void>): Promise<void> {
+  async reportOnce(write: () => Promise<void>): Promise<void> {
     try {
       await write();
     } catch (error) {
@@ -58,7 +58,7 @@ export function requireWritable(target: DownloadTarget, path: string): void {
   if (!isWithin(resolve(folder), resolve(path))) throw new CommandError("conflict", `${path} is outside ${folder}`);
   const root = realPathOf(folder);
   if (root === undefined) return; // everything below it is still to be created
-  const { real, existing } = followed(target, root, path);
+  const { real, existing } = resolveLinks(target, root, path);
   const isFolder = existing?.isDirectory() === true;
   if (existing !== undefined && !isFolder && !existing.isFile())
     throw new CommandError(
@@ -67,15 +67,15 @@ export function requireWritable(target: DownloadTarget, path: string): void {
       "deposito get --output writes to a pipe or a device",
     );
   if (isExcluded === undefined || !isWithin(root, real)) return;
-  const place = relative(root, real).replaceAll(sep, "/");
-  if (!isExcluded(isFolder ? `${place}/` : place)) return;
+  const relativePath = relative(root, real).replaceAll(sep, "/");
+  if (!isExcluded(isFolder ? `${relativePath}/` : relativePath)) return;
   const isDirect = real === join(root, relative(folder, path));
-  const reason = isDirect ? `${path} is excluded here` : `${path} leads to ${place}, which is excluded`;
+  const reason = isDirect ? `${path} is excluded here` : `${path} leads to ${relativePath}, which is excluded`;
   throw new CommandError("conflict", reason, "move it out of the way, or exclude this name too");
 }
 
 /** Where a write to `path` ends up, and what exists there. @throws {CommandError} for a link that the target does not follow */
-function followed(
+function resolveLinks(
   { folder, links }: TargetFolder,
   root: string,
   path: string,
@@ -83,14 +83,14 @@ function followed(
   const parts = relative(folder, path).split(sep);
   let real = root;
   let existing: Stats | undefined = statSync(root);
-  for (const [at, part] of parts.entries()) {
+  for (const [index, part] of parts.entries()) {
     const next = join(real, part);
     const entry: Stats | undefined = existing?.isDirectory() ? lstatSync(next, { throwIfNoEntry: false }) : undefined;
     // Also of what is no link: a disk that ignores case has `.ENV` as `.env`.
     const resolved = entry && realPathOf(next);
     const isFollowed = links === "all" || (links === "inside" && resolved !== undefined && isWithin(root, resolved));
     const isLink: boolean = entry?.isSymbolicLink() === true;
-    if (isLink && !isFollowed) throw new UnfollowedLink(join(folder, ...parts.slice(0, at + 1)));
+    if (isLink && !isFollowed) throw new UnfollowedLink(join(folder, ...parts.slice(0, index + 1)));
     real = resolved ?? next;
     existing = isLink ? statSync(real, { throwIfNoEntry: false }) : entry;
   }

@@ -1,13 +1,13 @@
 import { InvalidArgumentError } from "commander";
 
-const secondsOf = { s: 1, m: 60, h: 3600, d: 86_400 };
+const secondsPerUnit = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** Reads `30m`, `12h` or `7d` as seconds. */
-export function duration(longestDays: number): (text: string) => number {
+export function durationParser(maxDays: number): (text: string) => number {
   return (text) => {
     const [, count, unit] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-    const seconds = Number(count) * secondsOf[unit as keyof typeof secondsOf];
-    if (seconds >= 1 && seconds <= longestDays * secondsOf.d) return seconds;
-    throw new InvalidArgumentError(`Write it as 30m, 12h or 7d; the longest is ${longestDays}d.`);
+    const seconds = Number(count) * secondsPerUnit[unit as keyof typeof secondsPerUnit];
+    if (seconds >= 1 && seconds <= maxDays * secondsPerUnit.d) return seconds;
+    throw new InvalidArgumentError(`Write it as 30m, 12h or 7d; the longest is ${maxDays}d.`);
   };
 }

@@ -22,4 +22,4 @@ export const exitCodes = {
   interrupted: { code: 130, meaning: "interrupted by Ctrl-C" },
 } as const;
 
-export type Ending = keyof typeof exitCodes;
+export type ExitReason = keyof typeof exitCodes;

@@ -1,13 +1,13 @@
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
-import type { Ending } from "./exit-codes.ts";
-import { isOfSystem, reasonOf } from "./reason.ts";
+import type { ExitReason } from "./exit-codes.ts";
+import { describeError, isSystemError } from "./reason.ts";
 import type { Texts } from "./texts/texts.ts";
 
 /** A failure as it is printed. */
 export interface Failure {
   /** How the command ends because of it. */
-  readonly ending: Ending;
+  readonly exitReason: ExitReason;
   /** One line, or several. */
   readonly message: string | readonly string[];
   readonly hint?: string | undefined;
@@ -19,23 +19,27 @@ export interface Failure {
 }
 
 /** The failure for a thrown error; `subject` is the file or node that it is about. */
-export function failureOf(error: unknown, texts: Texts, subject?: string): Failure {
-  const about = (message: string) => (subject ? `${subject}: ${message}` : message);
-  if (error instanceof CommandError) return { ending: error.ending, message: error.lines, hint: error.hint };
+export function toFailure(error: unknown, texts: Texts, subject?: string): Failure {
+  const withSubject = (message: string) => (subject ? `${subject}: ${message}` : message);
+  if (error instanceof CommandError) return { exitReason: error.exitReason, message: error.lines, hint: error.hint };
   if (error instanceof DepositoProblem) {
     const { slug, status, requestId, endpoint, title, detail } = error;
-    const message = about(detail === "" ? title : detail);
-    return { ending: endingOf(error), message, hint: hintOf(error, texts), slug, status, requestId, endpoint };
+    const message = withSubject(detail === "" ? title : detail);
+    return { exitReason: exitReasonOf(error), message, hint: hintOf(error, texts), slug, status, requestId, endpoint };
   }
   if (error instanceof NodesUnreachable) {
     const tried = error.attempts
       .map(({ endpoint, reason }) => `${endpoint} (${texts.reasons[reason] ?? reason})`)
       .join(", ");
-    return { ending: "unavailable", message: about(texts.noAnswer(tried)), hint: texts.hints["unreachable"] };
+    return {
+      exitReason: "unavailable",
+      message: withSubject(texts.noResponse(tried)),
+      hint: texts.hints["unreachable"],
+    };
   }
   if (error instanceof DigestMismatch)
-    return { ending: "different", message: error.message, hint: texts.hints["digest-mismatch"] };
-  return localFailure(error, texts, about);
+    return { exitReason: "different", message: error.message, hint: texts.hints["digest-mismatch"] };
+  return localFailure(error, texts, withSubject);
 }
 
 /** Locks and quotas have no slugs of their own, so only the detail tells them from other refusals. */
@@ -49,7 +53,7 @@ function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undef
   return texts.hints[slug];
 }
 
-function endingOf({ slug, status }: DepositoProblem): Ending {
+function exitReasonOf({ slug, status }: DepositoProblem): ExitReason {
   if (slug === "digest-mismatch") return "different";
   if (slug === "unexpected-answer") return status >= 502 && status <= 504 ? "unavailable" : "failed"; // not a node's own
   switch (status) {
@@ -74,11 +78,11 @@ function endingOf({ slug, status }: DepositoProblem): Ending {
 }
 
 /** What the operating system refused, or a bug of this program. */
-function localFailure(error: unknown, texts: Texts, about: (text: string) => string): Failure {
+function localFailure(error: unknown, texts: Texts, withSubject: (text: string) => string): Failure {
   if (error instanceof Error && (error.name === "AbortError" || error.name === "ExitPromptError"))
-    return { ending: "interrupted", message: texts.interrupted };
-  if (isOfSystem(error) && error.code === "ENOENT")
-    return { ending: "notFound", message: texts.notHere(error.path ?? error.message) };
-  const [first = "", ...more] = reasonOf(error);
-  return { ending: "failed", message: [about(first), ...more] };
+    return { exitReason: "interrupted", message: texts.interrupted };
+  if (isSystemError(error) && error.code === "ENOENT")
+    return { exitReason: "notFound", message: texts.localPathNotFound(error.path ?? error.message) };
+  const [first = "", ...more] = describeError(error);
+  return { exitReason: "failed", message: [withSubject(first), ...more] };
 }

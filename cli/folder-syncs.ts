@@ -5,41 +5,41 @@ import { syncFolder } from "../node/storage/system/whole-file.ts";
  * Makes the names of many new files durable, with those of the folders that were made for them. Files whose names come while their
  * folder is being synced share its next sync.
  */
-export class FolderSyncs {
+export class FolderFsync {
   /** Those that have not begun. */
-  readonly #due = new Map<string, Promise<void>>();
-  readonly #last = new Map<string, Promise<void>>();
+  readonly #queued = new Map<string, Promise<void>>();
+  readonly #latest = new Map<string, Promise<void>>();
   /** Folders that were made, and once a file in them was reported, the sync of their own names. */
-  readonly #made = new Map<string, Promise<void> | undefined>();
+  readonly #createdFolders = new Map<string, Promise<void> | undefined>();
 
-  made(folder: string): void {
-    this.#made.set(resolve(folder), undefined);
+  markCreated(folder: string): void {
+    this.#createdFolders.set(resolve(folder), undefined);
   }
 
   /** Resolves when all names that are in `folder` now would outlive a loss of power. */
   async sync(folder: string): Promise<void> {
     const path = resolve(folder);
-    await Promise.all([this.#syncNames(path), this.#syncOwnName(path)]);
+    await Promise.all([this.#syncEntries(path), this.#syncParent(path)]);
   }
 
-  #syncOwnName(path: string): Promise<void> | undefined {
-    if (!this.#made.has(path)) return undefined;
-    const synced = this.#made.get(path) ?? this.sync(dirname(path));
-    this.#made.set(path, synced);
-    synced.catch(() => this.#made.set(path, undefined)); // the next file tries again
+  #syncParent(path: string): Promise<void> | undefined {
+    if (!this.#createdFolders.has(path)) return undefined;
+    const synced = this.#createdFolders.get(path) ?? this.sync(dirname(path));
+    this.#createdFolders.set(path, synced);
+    synced.catch(() => this.#createdFolders.set(path, undefined)); // the next file tries again
     return synced;
   }
 
-  #syncNames(path: string): Promise<void> {
-    const due = this.#due.get(path) ?? this.#syncAfter(path, this.#last.get(path));
-    this.#due.set(path, due);
-    this.#last.set(path, due);
-    return due;
+  #syncEntries(path: string): Promise<void> {
+    const queued = this.#queued.get(path) ?? this.#syncAfter(path, this.#latest.get(path));
+    this.#queued.set(path, queued);
+    this.#latest.set(path, queued);
+    return queued;
   }
 
   async #syncAfter(path: string, last: Promise<void> | undefined): Promise<void> {
     await last?.catch(() => undefined); // told to those who waited for it
-    this.#due.delete(path);
+    this.#queued.delete(path);
     await syncFolder(path);
   }
 }

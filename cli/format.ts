@@ -13,38 +13,38 @@ const formats = new Map<string, Intl.NumberFormat>();
 
 function numberFormat(locale: string, digits: number): Intl.NumberFormat {
   const key = `${locale} ${digits}`;
-  const known = formats.get(key);
-  if (known !== undefined) return known;
+  const cached = formats.get(key);
+  if (cached !== undefined) return cached;
   const format = new Intl.NumberFormat(locale, { maximumFractionDigits: digits, minimumFractionDigits: digits });
   formats.set(key, format);
   return format;
 }
 
 /** `…/2026/cat.jpg`: as much of the end of a long name as fits into a line. */
-export function endOf(name: string, most: number): string {
+export function truncateStart(name: string, maxLength: number): string {
   const characters = Array.from(name);
-  return characters.length <= most ? name : `…${characters.slice(1 - Math.max(2, most)).join("")}`;
+  return characters.length <= maxLength ? name : `…${characters.slice(1 - Math.max(2, maxLength)).join("")}`;
 }
 
 /** `12 s`, `3:07 min`, `2:15 h`. */
 export function durationText(seconds: number): string {
-  const whole = Math.ceil(seconds);
+  const rounded = Math.ceil(seconds);
   const padded = (value: number) => String(value).padStart(2, "0");
-  if (whole < 60) return `${whole} s`;
-  if (whole < 3600) return `${Math.floor(whole / 60)}:${padded(whole % 60)} min`;
-  return `${Math.floor(whole / 3600)}:${padded(Math.floor((whole % 3600) / 60))} h`;
+  if (rounded < 60) return `${rounded} s`;
+  if (rounded < 3600) return `${Math.floor(rounded / 60)}:${padded(rounded % 60)} min`;
+  return `${Math.floor(rounded / 3600)}:${padded(Math.floor((rounded % 3600) / 60))} h`;
 }
 
 /** `7 d`, `36 h`, `6 min`: in the largest unit that needs no rounding. */
 export function ageText(seconds: number): string {
-  const whole = Math.round(seconds);
+  const rounded = Math.round(seconds);
   const units = [
     ["d", 86_400],
     ["h", 3600],
     ["min", 60],
   ] as const;
-  const [unit, length] = units.find(([, each]) => whole % each === 0) ?? ["s", 1];
-  return `${whole / length} ${unit}`;
+  const [unit, length] = units.find(([, unitSeconds]) => rounded % unitSeconds === 0) ?? ["s", 1];
+  return `${rounded / length} ${unit}`;
 }
 
 /** `2026-03-01 12:00`, where this program runs. */

@@ -2,14 +2,14 @@ import { type ConnectionOptions, DepositoClient, DepositoProblem } from "../clie
 import type { Session } from "./session.ts";
 
 /** The secret of a client that a profile has; undefined where the cluster refuses it, as after a new one was made on another machine. */
-export async function keptSecret(
+export async function findSavedSecret(
   { profiles, signal }: Pick<Session, "profiles" | "signal">,
-  at: ConnectionOptions,
+  connection: ConnectionOptions,
   clientId: string,
 ): Promise<string | undefined> {
   for (const secret of profiles.secretsOf(clientId)) {
     try {
-      await new DepositoClient({ ...at, clientId, secret }).account({ signal });
+      await new DepositoClient({ ...connection, clientId, secret }).account({ signal });
       return secret;
     } catch (error) {
       if (!(error instanceof DepositoProblem) || error.slug !== "unauthenticated") throw error;

@@ -4,8 +4,8 @@ import { glob } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import { addAbortSignal, type Readable } from "node:stream";
 import { CommandError } from "./command-error.ts";
-import { factsOf, filesBelow, leavingOut, notUtf8, type TreeOptions } from "./local-tree.ts";
-import { OwnPlaces } from "./own-places.ts";
+import { notUtf8Error, requireStat, skipOnError, type WalkOptions, walkFolder } from "./local-tree.ts";
+import { AppPaths } from "./own-places.ts";
 import { readSmallFile } from "./quick-calls.ts";
 import type { Session } from "./session.ts";
 
@@ -18,25 +18,25 @@ export interface LocalFile {
 }
 
 /** The options that decide the names. */
-export interface Naming {
+export interface NamingOptions {
   /** The whole name, for a single file. */
   readonly name?: string | undefined;
   /** Put in front of every name, without a separator. */
   readonly prefix?: string | undefined;
 }
 
-/** How files are searched. Without `onLeftOut`, a file that cannot be taken is an error. */
-export type Search = Partial<TreeOptions>;
+/** How files are searched. Without `onSkipped`, a file that cannot be taken is an error. */
+export type SearchOptions = Partial<WalkOptions>;
 
 /** How a command searches: what cannot be taken is a failure among others, and what is this program's own is only named. */
-export function searchOf(session: Session, { copyLinks }: Pick<TreeOptions, "copyLinks">): Search {
+export function searchOptionsFor(session: Session, { copyLinks }: Pick<WalkOptions, "copyLinks">): SearchOptions {
   const { output, signal } = session;
   return {
     copyLinks,
     signal,
-    onLeftOut: (error) => session.fail(error),
-    own: new OwnPlaces(process.env),
-    onOwn: (path) => output.note(output.texts.ownLeftOut(path)),
+    onSkipped: (error) => session.fail(error),
+    appPaths: new AppPaths(process.env),
+    onAppPath: (path) => output.note(output.texts.appPathSkipped(path)),
   };
 }
 
@@ -47,8 +47,8 @@ export function searchOf(session: Session, { copyLinks }: Pick<TreeOptions, "cop
  */
 export async function findLocalFiles(
   paths: readonly string[],
-  { name, prefix = "" }: Naming,
-  { copyLinks = false, signal, onLeftOut = raise, own, onOwn }: Search = {},
+  { name, prefix = "" }: NamingOptions,
+  { copyLinks = false, signal, onSkipped = raise, appPaths, onAppPath }: SearchOptions = {},
 ): Promise<LocalFile[]> {
   if (paths.length > 1 && paths.includes("-")) throw new CommandError("usage", "standard input (-) is taken by itself");
   // The shell names `<(…)` by a number, which it uses again: the next stream would replace this one.
@@ -62,27 +62,27 @@ export async function findLocalFiles(
   if (paths[0] === "-") return [{ path: "-", name: `${prefix}${name}`, sizeBytes: undefined }];
   const files: LocalFile[] = [];
   // With `--name` there is one file, which must exist.
-  const leaveOut = leavingOut({ signal, onLeftOut: name === undefined ? onLeftOut : raise });
-  for (const asked of paths)
-    for (const path of (await expand(asked).catch(leaveOut)) ?? []) {
-      const facts = await factsOf(path).catch(leaveOut);
-      if (facts === undefined) continue;
-      for await (const file of filesAt(path, facts, { copyLinks, signal, onLeftOut, own, onOwn }))
+  const skip = skipOnError({ signal, onSkipped: name === undefined ? onSkipped : raise });
+  for (const pattern of paths)
+    for (const path of (await expand(pattern).catch(skip)) ?? []) {
+      const stats = await requireStat(path).catch(skip);
+      if (stats === undefined) continue;
+      for await (const file of filesAt(path, stats, { copyLinks, signal, onSkipped, appPaths, onAppPath }))
         files.push({ ...file, name: prefix + file.name });
     }
-  if (name === undefined) return withNamesOfTheirOwn(files);
+  if (name === undefined) return requireUniqueNames(files);
   const [first] = files;
   if (first !== undefined && files.length === 1) return [{ ...first, name: prefix + name }];
   throw new CommandError("usage", `--name is for one file, and these are ${files.length}`, "use --prefix instead");
 }
 
 /** A file by its own name, or those of a folder by its name and their place in it. */
-async function* filesAt(path: string, facts: Stats, options: TreeOptions): AsyncGenerator<LocalFile> {
-  const own = basename(path);
-  if (!facts.isDirectory()) return yield { path, name: own, sizeBytes: facts.isFile() ? facts.size : undefined };
-  const above = own === "." || own === ".." ? "" : `${own}/`; // what is meant by `.` is what lies in it
-  for await (const { path: found, place, sizeBytes } of filesBelow(path, options))
-    yield { path: found, name: above + place, sizeBytes };
+async function* filesAt(path: string, stats: Stats, options: WalkOptions): AsyncGenerator<LocalFile> {
+  const baseName = basename(path);
+  if (!stats.isDirectory()) return yield { path, name: baseName, sizeBytes: stats.isFile() ? stats.size : undefined };
+  const namePrefix = baseName === "." || baseName === ".." ? "" : `${baseName}/`; // what is meant by `.` is what lies in it
+  for await (const { path: found, relativePath, sizeBytes } of walkFolder(path, options))
+    yield { path: found, name: namePrefix + relativePath, sizeBytes };
 }
 
 function raise(error: unknown): never {
@@ -90,7 +90,7 @@ function raise(error: unknown): never {
 }
 
 /** Refuses two files with one name, because the second would replace the first. */
-function withNamesOfTheirOwn(files: LocalFile[]): LocalFile[] {
+function requireUniqueNames(files: LocalFile[]): LocalFile[] {
   const paths = new Map<string, string>();
   for (const { path, name } of files) {
     const other = paths.get(name);
@@ -109,7 +109,7 @@ function withNamesOfTheirOwn(files: LocalFile[]): LocalFile[] {
 async function expand(path: string): Promise<readonly string[]> {
   const exists = existsSync(path);
   // Node replaces bytes that are not UTF-8 by this character.
-  if (!exists && path.includes("\ufffd")) throw notUtf8(path);
+  if (!exists && path.includes("\ufffd")) throw notUtf8Error(path);
   if (exists || !/[*?[{]/.test(path)) return [path];
   const matches = (await Array.fromAsync(glob(path))).sort();
   if (matches.length === 0) throw new CommandError("notFound", `nothing here matches ${path}`);
@@ -117,27 +117,27 @@ async function expand(path: string): Promise<readonly string[]> {
 }
 
 /** All bytes of a small file, of which there may be many; undefined for a large one, and where the size says nothing. */
-export async function smallBytesOf(
+export async function readIfSmall(
   path: string,
   sizeBytes: number,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
-  return sizeBytes > 0 && sizeBytes <= pieceBytes ? await readSmallFile(path, signal) : undefined;
+  return sizeBytes > 0 && sizeBytes <= chunkBytes ? await readSmallFile(path, signal) : undefined;
 }
 
 /** The sha256 of a file's bytes, in hex. `sizeBytes`, where it is known, has a small file read at once. */
-export async function digestOf(path: string, signal: AbortSignal, sizeBytes = 0): Promise<string> {
-  const bytes = await smallBytesOf(path, sizeBytes, signal);
+export async function hashFile(path: string, signal: AbortSignal, sizeBytes = 0): Promise<string> {
+  const bytes = await readIfSmall(path, sizeBytes, signal);
   if (bytes !== undefined) return hash("sha256", bytes);
   const sha256 = createHash("sha256");
-  for await (const piece of addAbortSignal(signal, streamOf(path))) sha256.update(piece as Buffer);
+  for await (const chunk of addAbortSignal(signal, openReadStream(path))) sha256.update(chunk as Buffer);
   return sha256.digest("hex");
 }
 
 /** The bytes at a path as a stream; `-` is standard input. */
-export function streamOf(path: string): Readable {
-  return path === "-" ? process.stdin : createReadStream(path, { highWaterMark: pieceBytes });
+export function openReadStream(path: string): Readable {
+  return path === "-" ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes });
 }
 
 /** Large enough that reading costs little, small enough that memory stays flat. */
-export const pieceBytes = 256 * 1024;
+export const chunkBytes = 256 * 1024;

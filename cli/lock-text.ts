@@ -4,6 +4,6 @@ import type { Texts } from "./texts/texts.ts";
 
 /** Until when nobody can end these bytes; undefined: they are not locked now. */
 export function lockText({ lockedUntil: until }: Pick<FileVersion, "lockedUntil">, texts: Texts): string | undefined {
-  if (until === null) return texts.held;
+  if (until === null) return texts.legalHold;
   return until === undefined || Date.parse(until) <= Date.now() ? undefined : texts.lockedUntil(timeText(until));
 }

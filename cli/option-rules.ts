@@ -10,7 +10,7 @@ import { exitCodes } from "./exit-codes.ts";
 type Flag = `--${string}`;
 
 /** The arguments for which an option has a meaning. */
-export interface Scope {
+export interface OptionScope {
   /** Completes "--to is only for …". */
   readonly description: string;
   /** `operands` are the command's arguments as typed, without its options. */
@@ -22,7 +22,7 @@ interface Restriction {
   readonly conflicts?: readonly Flag[];
   /** All of these must be given with it. */
   readonly needs?: readonly Flag[];
-  readonly only?: Scope;
+  readonly only?: OptionScope;
 }
 
 /** `always`: the command honours the option with any arguments, and with every option that declares no conflict with it. */
@@ -33,7 +33,7 @@ export function isFolderName(name: string): boolean {
   return name === "" || name === "." || name.endsWith("/");
 }
 
-export const oneFile: Scope = {
+export const oneFile: OptionScope = {
   description: "one file",
   includes: (names) => names.length === 1 && !names.some(isFolderName),
 };
@@ -48,7 +48,7 @@ export function withOptionRules(command: Command, rules: OptionRules): Command {
 }
 
 /** What is wrong with the rules of a command: options without a rule, and rules that name no option. */
-export function faultsOfRules(command: Command): readonly string[] {
+export function findRuleErrors(command: Command): readonly string[] {
   const rules = declared.get(command) ?? {};
   const flags = command.options.map(flagOf);
   const named = Object.entries(rules).flatMap(([flag, rule]) =>

@@ -11,9 +11,9 @@ export function withCommonOptions(command: Command, rules: OptionRules = {}): Co
   const options = [
     new Option("-p, --profile <name>", "another profile than the one in use"),
     new Option("-e, --endpoint <urls>", "other nodes, separated by commas"),
-    authorityOption(),
+    caOption(),
     new Option("--patience <seconds>", "how long to ask again when no node answers; 15 if left out").argParser(
-      wholeNumber(0, 86_400),
+      integerParser(0, 86_400),
     ),
     new Option("--json", "one JSON object per line, for programs"),
     new Option("-q, --quiet", "no progress and no notes"),
@@ -31,7 +31,7 @@ export function withCommonOptions(command: Command, rules: OptionRules = {}): Co
 }
 
 /** For nodes whose certificates come from an authority that is not known everywhere. */
-export function authorityOption(): Option {
+export function caOption(): Option {
   return new Option("--ca <file>", "the certificate of the authority that the nodes' certificates come from");
 }
 
@@ -45,7 +45,7 @@ export interface WaitOptions {
 /** `until` says what `--wait` waits for. */
 export function withWait(command: Command, until: string): Command {
   const limit = new Option("--wait-limit <seconds>", "like --wait, but exit with 6 if it takes longer")
-    .argParser(wholeNumber(1, 31_536_000))
+    .argParser(integerParser(1, 31_536_000))
     .default(3600)
     .implies({ wait: true });
   command.option("--wait", until).addOption(limit);
@@ -53,10 +53,10 @@ export function withWait(command: Command, until: string): Command {
 }
 
 /** The option of commands that read local folders. */
-export const copyLinks = ["-L, --copy-links", "follow links that lead out of their folder, too", false] as const;
+export const copyLinksOption = ["-L, --copy-links", "follow links that lead out of their folder, too", false] as const;
 
 /** A whole number from `from` to `to`, or an error that says so. */
-export function wholeNumber(from: number, to = Number.MAX_SAFE_INTEGER): (text: string) => number {
+export function integerParser(from: number, to = Number.MAX_SAFE_INTEGER): (text: string) => number {
   return (text) => {
     const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
     if (number >= from && number <= to) return number;
@@ -66,37 +66,37 @@ export function wholeNumber(from: number, to = Number.MAX_SAFE_INTEGER): (text: 
 }
 
 /** The option of commands that read files. */
-export const formerVersion = [
+export const versionOption = [
   "--former <version>",
   "as the file was: a version that deposito history lists",
-  wholeNumber(1),
+  integerParser(1),
 ] as const;
 
 /** A folder as the API has it: `photos` is `photos/`, and `/` all files. */
-export function inFolder(text: string): string {
+export function toFolderPrefix(text: string): string {
   return text === "/" || text === "" ? "" : text.replace(/\/?$/, "/");
 }
 
 /** A text that is sent in a header field. */
-export function fieldText(text: string): string {
+export function parseHeaderValue(text: string): string {
   if (/^[ -~]+$/.test(text)) return text;
   throw new InvalidArgumentError("It must have printable ASCII characters only.");
 }
 
 /** An entity tag. A shell takes its quotes away, so it may come without them. */
-export function entityTag(text: string): string {
-  return /^(\*|(W\/)?".*)$/.test(text) ? fieldText(text) : `"${fieldText(text)}"`;
+export function parseEntityTag(text: string): string {
+  return /^(\*|(W\/)?".*)$/.test(text) ? parseHeaderValue(text) : `"${parseHeaderValue(text)}"`;
 }
 
 /** A number of bytes, with its unit or without. */
-export function byteSize(text: string): number {
+export function parseByteSize(text: string): number {
   const size = parseSize(text);
   if (size === undefined) throw new InvalidArgumentError("Write it as 4096, 64KiB or 1GiB.");
   return size;
 }
 
 /** `0-99`, `100-`: the first and the last byte that are wanted, as curl has them. */
-export function byteRange(text: string): ByteRange {
+export function parseByteRange(text: string): ByteRange {
   const [, start, last] = /^(\d+)-(\d*)$/.exec(text) ?? [];
   const range = { start: Number(start), end: last ? Number(last) + 1 : undefined };
   const { end = Number.MAX_SAFE_INTEGER } = range;

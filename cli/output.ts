@@ -2,8 +2,8 @@ import { fstatSync, writeFileSync } from "node:fs";
 import type { styleText } from "node:util";
 import { exitCodes } from "./exit-codes.ts";
 import type { Failure } from "./failure.ts";
-import { type Board, LineBoard, silentBoard } from "./progress.ts";
-import { printed, styled } from "./shown-text.ts";
+import { type ProgressDisplay, ProgressLog, silentProgress } from "./progress.ts";
+import { sanitize, styled } from "./shown-text.ts";
 import { type TableRow, tableLines } from "./table.ts";
 import type { Texts } from "./texts/texts.ts";
 
@@ -20,10 +20,10 @@ export class Output {
   readonly texts: Texts;
   readonly isJson: boolean;
   readonly isQuiet: boolean;
-  #board: Board | undefined;
-  #isUnheard = false;
+  #progress: ProgressDisplay | undefined;
+  #isStdoutClosed = false;
   /** Results of this turn, while progress is shown: thousands come in a second, and each alone would have it drawn anew. */
-  #results: string[] = [];
+  #pendingResults: string[] = [];
 
   constructor(options: { readonly texts: Texts; readonly isJson: boolean; readonly isQuiet: boolean }) {
     this.texts = options.texts;
@@ -31,25 +31,25 @@ export class Output {
     this.isQuiet = options.isQuiet;
     // The reader may stop reading (`deposito put photos | head`); the command goes on all the same.
     process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-      this.#isUnheard = true;
+      this.#isStdoutClosed = true;
       if (error.code === "EPIPE" || error.code === "EIO") return; // EIO: the terminal is closed
-      this.failure({ ending: "failed", message: error.message });
+      this.failure({ exitReason: "failed", message: error.message });
       process.exit(exitCodes.failed.code);
     });
     process.stderr.on("error", () => undefined); // there is nowhere left to report it
   }
 
   /** Standard output is closed: a command that only prints can end. */
-  get isUnheard(): boolean {
-    return this.#isUnheard;
+  get isStdoutClosed(): boolean {
+    return this.#isStdoutClosed;
   }
 
   /** One result: as `json` for programs, or in words, one line or several. */
-  result(json: unknown, words: string | readonly string[]): void {
-    const lines = this.isJson ? JSON.stringify(json) : words;
-    if (this.#board === undefined) return this.#print(process.stdout, lines);
-    if (this.#results.length === 0) process.nextTick(() => this.#printResults());
-    this.#results.push(printed(lines, process.stdout));
+  result(json: unknown, text: string | readonly string[]): void {
+    const lines = this.isJson ? JSON.stringify(json) : text;
+    if (this.#progress === undefined) return this.#print(process.stdout, lines);
+    if (this.#pendingResults.length === 0) process.nextTick(() => this.#flushResults());
+    this.#pendingResults.push(sanitize(lines, process.stdout));
   }
 
   /** A remark for people, left out of the output for programs. */
@@ -59,9 +59,9 @@ export class Output {
   }
 
   /** `error:` what failed, `hint:` what to do, `request-id:` what to look for in the nodes' logs. */
-  failure({ message, hint, requestId, ...facts }: Failure): void {
+  failure({ message, hint, requestId, ...fields }: Failure): void {
     if (this.isJson) {
-      const { ending: error, slug, status, endpoint } = facts;
+      const { exitReason: error, slug, status, endpoint } = fields;
       const json = { error, slug, status, message: [message].flat().join("\n"), hint, requestId, endpoint };
       return this.#print(process.stderr, JSON.stringify(json));
     }
@@ -74,19 +74,19 @@ export class Output {
   }
 
   /** Shows how the transfers of so many files go: a bar on a terminal, a line now and then elsewhere, nothing for programs. */
-  async openBoard(files: number, totalBytes: number | undefined): Promise<Board> {
+  async openProgress(files: number, totalBytes: number | undefined): Promise<ProgressDisplay> {
     const options = { files, totalBytes, texts: this.texts };
-    if (this.isJson || this.isQuiet) this.#board = silentBoard;
-    else if (process.stderr.isTTY) this.#board = new (await import("./progress-bar.ts")).BarBoard(options);
-    else this.#board = new LineBoard(options);
-    return this.#board;
+    if (this.isJson || this.isQuiet) this.#progress = silentProgress;
+    else if (process.stderr.isTTY) this.#progress = new (await import("./progress-bar.ts")).ProgressBar(options);
+    else this.#progress = new ProgressLog(options);
+    return this.#progress;
   }
 
   /** Progress is over; what comes now is written as usual. */
-  closeBoard(): void {
-    this.#printResults();
-    this.#board?.close();
-    this.#board = undefined;
+  closeProgress(): void {
+    this.#flushResults();
+    this.#progress?.close();
+    this.#progress = undefined;
   }
 
   styled(style: Style, text: string, stream: NodeJS.WriteStream = process.stdout): string {
@@ -111,24 +111,24 @@ export class Output {
   }
 
   #print(stream: NodeJS.WriteStream, lines: string | readonly string[]): void {
-    this.#printResults(); // they came before
-    this.#write(stream, printed(lines, stream));
+    this.#flushResults(); // they came before
+    this.#write(stream, sanitize(lines, stream));
   }
 
-  #printResults(): void {
-    if (this.#results.length > 0) this.#write(process.stdout, this.#results.splice(0).join("\n"));
+  #flushResults(): void {
+    if (this.#pendingResults.length > 0) this.#write(process.stdout, this.#pendingResults.splice(0).join("\n"));
   }
 
   /** Lines must not end up in the middle of a progress bar. */
   #write(stream: NodeJS.WriteStream, text: string): void {
-    const write = () => writeWhole(stream, `${text}\n`);
-    if (this.#board === undefined) write();
-    else this.#board.aside(write);
+    const write = () => writeFully(stream, `${text}\n`);
+    if (this.#progress === undefined) write();
+    else this.#progress.interject(write);
   }
 }
 
 /** Of a text for which a disk has only half the room, `process.stdout` loses the rest without a word. */
-function writeWhole(stream: NodeJS.WriteStream, text: string): void {
+function writeFully(stream: NodeJS.WriteStream, text: string): void {
   const { stdout } = process;
   if (stream !== stdout || !fstatSync(stdout.fd).isFile()) return void stream.write(text);
   try {

@@ -2,19 +2,19 @@ import type { BigIntStats, Stats } from "node:fs";
 import type { FileRecordJson } from "../client/index.ts";
 
 /** What a file has besides its name and its bytes. */
-export interface OwnFacts {
+export interface FsAttributes {
   /** Milliseconds since 1970. */
   readonly modifiedMs: number | undefined;
   /** The permissions in four octal digits, 0777 at most; undefined where the system has none. */
   readonly mode: string | undefined;
 }
 
-type Source = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
+type SourceMetadata = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
 
-export function ownFacts(facts: Stats | BigIntStats): OwnFacts {
+export function attributesFromStats(stats: Stats | BigIntStats): FsAttributes {
   return {
-    modifiedMs: Math.round("mtimeNs" in facts ? inMilliseconds(facts.mtimeNs) : facts.mtimeMs),
-    mode: permissionsOf(Number(facts.mode)),
+    modifiedMs: Math.round("mtimeNs" in stats ? inMilliseconds(stats.mtimeNs) : stats.mtimeMs),
+    mode: permissionsOf(Number(stats.mode)),
   };
 }
 
@@ -28,12 +28,12 @@ function inMilliseconds(ns: bigint): number {
 }
 
 /** The same as a deposit says it. */
-export function saidOfSource({ modifiedMs, mode }: OwnFacts): Source {
-  return { sourceModifiedAt: timeOf(modifiedMs), sourceMode: mode };
+export function toSourceMetadata({ modifiedMs, mode }: FsAttributes): SourceMetadata {
+  return { sourceModifiedAt: toIsoTime(modifiedMs), sourceMode: mode };
 }
 
 /** Those that a file had where it was deposited from, as far as that was said. */
-export function factsOfSource({ sourceModifiedAt, sourceMode }: Source): OwnFacts {
+export function fromSourceMetadata({ sourceModifiedAt, sourceMode }: SourceMetadata): FsAttributes {
   return {
     modifiedMs: sourceModifiedAt === undefined ? undefined : Date.parse(sourceModifiedAt),
     // Whoever deposited the file chose these bits: setuid, setgid and sticky would be those of the user who restores it.
@@ -42,6 +42,6 @@ export function factsOfSource({ sourceModifiedAt, sourceMode }: Source): OwnFact
 }
 
 /** As it is kept in the cluster. */
-function timeOf(modifiedMs: number | undefined): string | undefined {
+function toIsoTime(modifiedMs: number | undefined): string | undefined {
   return modifiedMs === undefined ? undefined : new Date(modifiedMs).toISOString();
 }

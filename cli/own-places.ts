@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
-import { layoutOf, meaningOf } from "../node/storage/layout.ts";
+import { classifyName, layoutOf } from "../node/storage/layout.ts";
 import { cacheFolder, configFolder, dataFolder } from "./own-folders.ts";
 import { Profiles } from "./profiles.ts";
 
@@ -13,26 +13,26 @@ const nodeFolder = /^n\d+$/;
  * What this program keeps on this machine: profiles and clusters with their secrets, compiled code. A cluster that is deposited in itself
  * would grow with each deposit.
  */
-export class OwnPlaces {
-  readonly #places: readonly string[];
+export class AppPaths {
+  readonly #paths: readonly string[];
 
   constructor(environment: NodeJS.ProcessEnv) {
     const { file } = new Profiles(environment);
     const folders = [configFolder(environment), dataFolder(environment), cacheFolder(environment)];
-    const beside = ["silent-nodes.json", "paused-uploads"].map((name) => join(dirname(file), name));
-    this.#places = [file, ...beside, ...folders].map(realPath);
+    const stateFiles = ["silent-nodes.json", "paused-uploads"].map((name) => join(dirname(file), name));
+    this.#paths = [file, ...stateFiles, ...folders].map(realPath);
   }
 
   /** `path` has all links resolved. */
   has(path: string): boolean {
-    return this.#places.some((place) => isWithin(place, path));
+    return this.#paths.some((appPath) => isWithin(appPath, path));
   }
 
   /** Whether a folder anywhere holds a node's data, or a cluster of this machine and nothing else. */
-  static isCluster(folder: string, names: readonly string[]): boolean {
+  static isClusterFolder(folder: string, names: readonly string[]): boolean {
     if (names.includes("secrets.env") && names.some((name) => nodeFolder.test(name)))
       return names.every((name) => clusterFiles.test(name));
-    return names.some((name) => meaningOf(name).type === "generation") && existsSync(layoutOf(folder).hardState);
+    return names.some((name) => classifyName(name).type === "generation") && existsSync(layoutOf(folder).hardState);
   }
 }
 

@@ -1,46 +1,46 @@
 import { smallBytes } from "../client/many/archive-of.ts";
 
 /** Changes that travel together (`Session.together`) cost less the more there are: so many are a page of a list, and a full request. */
-export const togetherAtOnce = 1000;
+export const batchConcurrency = 1000;
 
 /** For files that go to the cluster or come from it. */
-export function paceOf(files: number, sumBytes: number | undefined): number | Pace {
-  const areSmall = sumBytes !== undefined && sumBytes <= files * smallBytes;
-  return areSmall ? togetherAtOnce : new Pace();
+export function concurrencyFor(files: number, totalBytes: number | undefined): number | AdaptiveConcurrency {
+  const areSmall = totalBytes !== undefined && totalBytes <= files * smallBytes;
+  return areSmall ? batchConcurrency : new AdaptiveConcurrency();
 }
 
-const least = 4;
-const most = 64;
+const minConcurrency = 4;
+const maxConcurrency = 64;
 /** A change counts from here on. */
-const noticeable = 1.1;
+const significantRatio = 1.1;
 
 /** How many things are done at once, by what comes of it: twice as many as long as that brings noticeably more, and back where it brings less. */
-export class Pace {
+export class AdaptiveConcurrency {
   readonly #now: () => number;
-  #atOnce = least;
-  #ended = 0;
-  #beganMs: number;
-  #perMs = 0;
+  #limit = minConcurrency;
+  #completed = 0;
+  #windowStartMs: number;
+  #throughput = 0;
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
-    this.#beganMs = now();
+    this.#windowStartMs = now();
   }
 
-  get atOnce(): number {
-    return this.#atOnce;
+  get limit(): number {
+    return this.#limit;
   }
 
   /** One more is done. After several of each that run beside each other it shows how well they go. */
-  ended(): void {
-    this.#ended += 1;
-    if (this.#ended < 4 * this.#atOnce) return;
+  recordCompletion(): void {
+    this.#completed += 1;
+    if (this.#completed < 4 * this.#limit) return;
     const nowMs = this.#now();
-    const perMs = this.#ended / Math.max(1, nowMs - this.#beganMs);
-    if (perMs > noticeable * this.#perMs) this.#atOnce = Math.min(most, 2 * this.#atOnce);
-    else if (noticeable * perMs < this.#perMs) this.#atOnce = Math.max(least, this.#atOnce / 2);
-    this.#perMs = perMs;
-    this.#beganMs = nowMs;
-    this.#ended = 0;
+    const throughput = this.#completed / Math.max(1, nowMs - this.#windowStartMs);
+    if (throughput > significantRatio * this.#throughput) this.#limit = Math.min(maxConcurrency, 2 * this.#limit);
+    else if (significantRatio * throughput < this.#throughput) this.#limit = Math.max(minConcurrency, this.#limit / 2);
+    this.#throughput = throughput;
+    this.#windowStartMs = nowMs;
+    this.#completed = 0;
   }
 }

@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { PausedUpload } from "../client/index.ts";
-import { writePrivate } from "./private-file.ts";
+import { writePrivateFile } from "./private-file.ts";
 
 /** As long as nodes keep an upload that pauses, unless they are configured otherwise. */
-const keptMs = 24 * 60 * 60_000;
+const retentionMs = 24 * 60 * 60_000;
 
-interface KeptUpload extends PausedUpload {
+interface SavedUpload extends PausedUpload {
   /** Of the file whose bytes it has. */
   readonly identity?: string | undefined;
 }
@@ -17,7 +17,7 @@ export class PausedUploads {
   readonly #folder: string;
   readonly #clientId: string;
   /** The files that were there at the first look, and what was kept since: of thousands that are deposited hardly one was ever interrupted. */
-  #known: Set<string> | undefined;
+  #fileNames: Set<string> | undefined;
 
   /** `folder` is where the profiles are. */
   constructor(folder: string, clientId: string) {
@@ -30,15 +30,17 @@ export class PausedUploads {
    * same `identity`.
    */
   take(name: string, identity?: string): PausedUpload | undefined {
-    this.#known ??= new Set(entriesOf(this.#folder));
-    if (this.#known.size === 0) return undefined;
+    this.#fileNames ??= new Set(entriesOf(this.#folder));
+    if (this.#fileNames.size === 0) return undefined;
     const file = this.#fileOf(name);
-    if (!this.#known.delete(basename(file))) return undefined;
+    if (!this.#fileNames.delete(basename(file))) return undefined;
     const taken = `${file}.taken-${process.pid}`;
     try {
       renameSync(file, taken); // of several commands one gets it
-      const { identity: of, ...upload } = JSON.parse(readFileSync(taken, "utf8")) as KeptUpload;
-      return upload.begun !== undefined || (of !== undefined && of === identity) ? upload : undefined;
+      const { identity: savedIdentity, ...upload } = JSON.parse(readFileSync(taken, "utf8")) as SavedUpload;
+      return upload.begun !== undefined || (savedIdentity !== undefined && savedIdentity === identity)
+        ? upload
+        : undefined;
     } catch {
       return undefined;
     } finally {
@@ -46,13 +48,13 @@ export class PausedUploads {
     }
   }
 
-  keep(name: string, upload: KeptUpload): void {
+  save(name: string, upload: SavedUpload): void {
     const file = this.#fileOf(name);
-    this.#known?.add(basename(file));
+    this.#fileNames?.add(basename(file));
     try {
-      writePrivate(file, JSON.stringify(upload));
-      for (const each of readdirSync(this.#folder).map((left) => join(this.#folder, left)))
-        if (Date.now() - statSync(each).mtimeMs > keptMs) rmSync(each, { force: true });
+      writePrivateFile(file, JSON.stringify(upload));
+      for (const path of readdirSync(this.#folder).map((entry) => join(this.#folder, entry)))
+        if (Date.now() - statSync(path).mtimeMs > retentionMs) rmSync(path, { force: true });
     } catch {
       // Nothing depends on it but time.
     }

@@ -4,7 +4,7 @@ import { readJsonFile } from "../node/settings-file.ts";
 import { CommandError } from "./command-error.ts";
 import { parseEndpoints } from "./endpoints.ts";
 import { configFolder } from "./own-folders.ts";
-import { targetOf, writePrivate } from "./private-file.ts";
+import { resolveSymlink, writePrivateFile } from "./private-file.ts";
 import type { Texts } from "./texts/texts.ts";
 
 /** A cluster that is known here, and who we are there. */
@@ -23,30 +23,30 @@ export interface Profile {
   readonly rotationKey?: string | undefined;
 }
 
-interface Stored {
+interface ProfilesFile {
   /** The one that is used when none is named. */
   readonly current: string | undefined;
   readonly profiles: Readonly<Record<string, Profile>>;
 }
 
-const lookAgainMs = 10;
+const lockPollMs = 10;
 /** A change takes milliseconds: what has lasted so long was killed in the middle. */
-const longestChangeMs = 2000;
+const staleLockMs = 2000;
 
 /** The profiles of one person: a file that only its owner can read, replaced as a whole. */
 export class Profiles {
   readonly file: string;
   /** The one that the environment names. */
-  readonly named: string | undefined;
+  readonly environmentProfile: string | undefined;
 
   constructor(environment: NodeJS.ProcessEnv) {
-    this.named = environment["DEPOSITO_PROFILE"]?.trim() || undefined;
+    this.environmentProfile = environment["DEPOSITO_PROFILE"]?.trim() || undefined;
     this.file = environment["DEPOSITO_PROFILES"] || join(configFolder(environment), "profiles.json");
   }
 
   /** The one in use: by the environment, or else by the last command that chose one. */
   get current(): string | undefined {
-    return this.named ?? this.#read().current;
+    return this.environmentProfile ?? this.#read().current;
   }
 
   get names(): readonly string[] {
@@ -67,8 +67,8 @@ export class Profiles {
 
   /** The secrets that profiles have of a client, whatever they are called. */
   secretsOf(clientId: string): readonly string[] {
-    const own = Object.values(this.#read().profiles).filter((profile) => profile.clientId === clientId);
-    return [...new Set(own.flatMap(({ secret }) => secret ?? []))];
+    const matching = Object.values(this.#read().profiles).filter((profile) => profile.clientId === clientId);
+    return [...new Set(matching.flatMap(({ secret }) => secret ?? []))];
   }
 
   /**
@@ -76,30 +76,30 @@ export class Profiles {
    * name, which is answered: its secret may be nowhere else, and its files would be out of reach.
    */
   save(name: string, profile: Profile, use: boolean): { readonly clientId: string; readonly name: string } | undefined {
-    let moved: { readonly clientId: string; readonly name: string } | undefined;
-    this.#change(({ current, profiles }) => {
-      const former = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
-      const { clientId = profile.clientId } = former ?? {};
+    let renamed: { readonly clientId: string; readonly name: string } | undefined;
+    this.#update(({ current, profiles }) => {
+      const previous = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
+      const { clientId = profile.clientId } = previous ?? {};
       const saved: Record<string, Profile> = { ...profiles, [name]: profile };
-      if (former !== undefined && clientId !== undefined && clientId !== profile.clientId) {
-        moved = { clientId, name: freeName(saved, clientId, former) };
-        saved[moved.name] = { ...saved[moved.name], ...former };
+      if (previous !== undefined && clientId !== undefined && clientId !== profile.clientId) {
+        renamed = { clientId, name: freeName(saved, clientId, previous) };
+        saved[renamed.name] = { ...saved[renamed.name], ...previous };
       }
       // What is in use stays in use, under its new name, too.
-      const kept = current === name ? (moved?.name ?? name) : (current ?? name);
+      const kept = current === name ? (renamed?.name ?? name) : (current ?? name);
       return { current: use ? name : kept, profiles: saved };
     });
-    return moved;
+    return renamed;
   }
 
   /** From now on, `name` is used when none is named. */
   use(name: string): void {
-    this.#change((stored) => ({ ...stored, current: name }));
+    this.#update((stored) => ({ ...stored, current: name }));
   }
 
   /** Keeps where the nodes are now, and all else as it is; unless a login has replaced `seen`, the profile as it was read. */
-  follow(name: string, seen: Profile, nodes: Pick<Profile, "endpoints" | "members">): void {
-    this.#change((stored) => {
+  updateNodes(name: string, seen: Profile, nodes: Pick<Profile, "endpoints" | "members">): void {
+    this.#update((stored) => {
       const profile = stored.profiles[name];
       return profile === undefined || profile.endpoints.join() !== seen.endpoints.join()
         ? stored
@@ -108,33 +108,33 @@ export class Profiles {
   }
 
   remove(name: string): void {
-    this.#change(({ current, profiles }) => ({
+    this.#update(({ current, profiles }) => ({
       current: current === name ? undefined : current,
       profiles: Object.fromEntries(Object.entries(profiles).filter(([key]) => key !== name)),
     }));
   }
 
-  #read(): Stored {
+  #read(): ProfilesFile {
     if (!existsSync(this.file)) return { current: undefined, profiles: {} };
     try {
-      return storedIn(readJsonFile(this.file), this.file);
+      return parseProfilesFile(readJsonFile(this.file), this.file);
     } catch (error) {
       throw new CommandError("usage", (error as Error).message, `mend or remove ${this.file}`);
     }
   }
 
   /** One command after the other: what two had read at once, only one of them would have written, and the other's secret would be lost. */
-  #change(change: (stored: Stored) => Stored): void {
-    const file = targetOf(this.file);
+  #update(change: (stored: ProfilesFile) => ProfilesFile): void {
+    const file = resolveSymlink(this.file);
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     const lock = `${file}.lock`;
-    while (!isMade(lock)) {
-      const madeMs = statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
-      if (Date.now() - madeMs > longestChangeMs) rmSync(lock, { recursive: true, force: true });
-      else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lookAgainMs);
+    while (!tryLock(lock)) {
+      const lockedAtMs = statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
+      if (Date.now() - lockedAtMs > staleLockMs) rmSync(lock, { recursive: true, force: true });
+      else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lockPollMs);
     }
     try {
-      writePrivate(this.file, `${JSON.stringify(change(this.#read()), null, 2)}\n`);
+      writePrivateFile(this.file, `${JSON.stringify(change(this.#read()), null, 2)}\n`);
     } finally {
       rmSync(lock, { recursive: true, force: true });
     }
@@ -142,16 +142,16 @@ export class Profiles {
 }
 
 /** A name under which a client's profile replaces no other secret, not even one of the same client: either may be the newer. */
-function freeName(profiles: Stored["profiles"], clientId: string, { secret }: Profile): string {
-  const usual = `client-${clientId.slice(0, 8)}`;
-  let name = usual;
+function freeName(profiles: ProfilesFile["profiles"], clientId: string, { secret }: Profile): string {
+  const baseName = `client-${clientId.slice(0, 8)}`;
+  let name = baseName;
   for (let count = 2; Object.hasOwn(profiles, name) && profiles[name]?.secret !== secret; count++)
-    name = `${usual}-${count}`;
+    name = `${baseName}-${count}`;
   return name;
 }
 
 /** False when another has made it. */
-function isMade(folder: string): boolean {
+function tryLock(folder: string): boolean {
   try {
     mkdirSync(folder);
     return true;
@@ -162,7 +162,7 @@ function isMade(folder: string): boolean {
 }
 
 /** A person may have edited it. What were taken for no profiles would be gone with the next login, secrets included. */
-function storedIn(parsed: unknown, file: string): Stored {
+function parseProfilesFile(parsed: unknown, file: string): ProfilesFile {
   const { current, profiles } = (parsed ?? {}) as { readonly current?: string; readonly profiles?: unknown };
   if (typeof profiles !== "object" || profiles === null || Array.isArray(profiles))
     throw new Error(`${file}: profiles must be an object with a member for each profile`);

@@ -1,8 +1,8 @@
 import { styleText } from "node:util";
 import { Command } from "commander";
 import type { CheckOptions } from "./node/check-config.ts";
-import type { BackupOptions, NodeChoice, RestoreOptions } from "./node/commands.ts";
-import { endBecauseOf } from "./node/ending.ts";
+import type { BackupOptions, NodeSelection, RestoreOptions } from "./node/commands.ts";
+import { exitWithError } from "./node/ending.ts";
 import { withOptionRules } from "./option-rules.ts";
 
 /** Those that a node's machine runs; all others speak to nodes. */
@@ -28,7 +28,7 @@ export async function createProgram(first?: string): Promise<Command> {
 
 const secrets = ["--secrets <file>", "lines such as DEPOSITO_SECRET=…, for what the environment does not set"] as const;
 
-const nodeChoice = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
+const nodeSelectionRules = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
 
 function addNodeCommands(program: Command): void {
   program.commandsGroup("A node:");
@@ -39,8 +39,8 @@ function addNodeCommands(program: Command): void {
       .requiredOption("--config <file>", "the cluster's configuration file")
       .requiredOption("--node <id>", "which of its nodes to run")
       .option(...secrets),
-    nodeChoice,
-  ).action((options: NodeChoice) => reporting(async () => (await import("./node/commands.ts")).serve(options)));
+    nodeSelectionRules,
+  ).action((options: NodeSelection) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
   withOptionRules(
     program
       .command("check-config <file>")
@@ -53,7 +53,7 @@ function addNodeCommands(program: Command): void {
       .option(...secrets),
     { "--node": "always", "--secrets": "always" },
   ).action((config: string, options: Omit<CheckOptions, "config">) =>
-    reporting(async () => (await import("./node/commands.ts")).check({ ...options, config })),
+    runOrExit(async () => (await import("./node/commands.ts")).check({ ...options, config })),
   );
   withOptionRules(
     program
@@ -65,8 +65,8 @@ function addNodeCommands(program: Command): void {
       .requiredOption("--out <file>", "where the backup goes")
       .option("--offline", "read the directory of the node, which must be stopped, instead of asking it", false)
       .option("--ca <file>", "the certificate of the authority that the node's certificate comes from"),
-    { ...nodeChoice, "--out": "always", "--offline": "always", "--ca": { conflicts: ["--offline"] } },
-  ).action((options: BackupOptions) => reporting(async () => (await import("./node/commands.ts")).backup(options)));
+    { ...nodeSelectionRules, "--out": "always", "--offline": "always", "--ca": { conflicts: ["--offline"] } },
+  ).action((options: BackupOptions) => runOrExit(async () => (await import("./node/commands.ts")).backup(options)));
   withOptionRules(
     program
       .command("restore")
@@ -76,14 +76,14 @@ function addNodeCommands(program: Command): void {
       .option(...secrets)
       .requiredOption("--from <file>", "the backup, the same for every node")
       .option("--replace", "give up the metadata that the directory holds; blobs are kept in any case", false),
-    { ...nodeChoice, "--from": "always", "--replace": "always" },
-  ).action((options: RestoreOptions) => reporting(async () => (await import("./node/commands.ts")).restore(options)));
+    { ...nodeSelectionRules, "--from": "always", "--replace": "always" },
+  ).action((options: RestoreOptions) => runOrExit(async () => (await import("./node/commands.ts")).restore(options)));
 }
 
-async function reporting(act: () => Promise<void>): Promise<void> {
+async function runOrExit(action: () => Promise<void>): Promise<void> {
   try {
-    await act();
+    await action();
   } catch (error) {
-    endBecauseOf(error);
+    exitWithError(error);
   }
 }

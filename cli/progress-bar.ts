@@ -1,12 +1,12 @@
 import { MultiBar, Presets, type SingleBar } from "cli-progress";
-import { endOf } from "./format.ts";
-import { type Board, type BoardOptions, Progress, type Transfer } from "./progress.ts";
-import { printed } from "./shown-text.ts";
+import { truncateStart } from "./format.ts";
+import { type ProgressDisplay, type ProgressOptions, ProgressTracker, type TransferProgress } from "./progress.ts";
+import { sanitize } from "./shown-text.ts";
 
-const widestBar = 20;
-const narrowestBar = 5;
+const maxBarWidth = 20;
+const minBarWidth = 5;
 /** So much of a name is shown before the bar gets longer. */
-const enoughOfTitle = 12;
+const minTitleWidth = 12;
 
 /** What one line shows. */
 export interface BarLine {
@@ -17,31 +17,36 @@ export interface BarLine {
 }
 
 /** A line for so many columns: rate and time left are never pushed off the screen, so a long name and the bar give way. */
-export function barLine({ title, share, details }: BarLine, columns: number, detailsWidth = details.length): string {
-  const percentage = `${Math.floor(100 * share)} %`.padStart("100 %".length);
-  const room = columns - 1 - `  ${percentage}  `.length - detailsWidth;
-  const barWidth = Math.min(widestBar, room - 2 - Math.min(title.length, enoughOfTitle));
-  if (barWidth < narrowestBar) return [...(room > 2 ? [endOf(title, room)] : []), percentage, details].join("  ");
-  const done = Math.round(share * barWidth);
+export function barLine(
+  { title, share: fraction, details }: BarLine,
+  columns: number,
+  detailsWidth = details.length,
+): string {
+  const percentage = `${Math.floor(100 * fraction)} %`.padStart("100 %".length);
+  const availableWidth = columns - 1 - `  ${percentage}  `.length - detailsWidth;
+  const barWidth = Math.min(maxBarWidth, availableWidth - 2 - Math.min(title.length, minTitleWidth));
+  if (barWidth < minBarWidth)
+    return [...(availableWidth > 2 ? [truncateStart(title, availableWidth)] : []), percentage, details].join("  ");
+  const done = Math.round(fraction * barWidth);
   const bar = `${"█".repeat(done)}${"░".repeat(barWidth - done)}`;
-  return `${endOf(title, room - 2 - barWidth)}  ${bar}  ${percentage}  ${details}`;
+  return `${truncateStart(title, availableWidth - 2 - barWidth)}  ${bar}  ${percentage}  ${details}`;
 }
 
 /** One line on a terminal that is drawn anew ten times a second, below whatever else is written. */
-export class BarBoard implements Board {
-  readonly #progress: Progress;
+export class ProgressBar implements ProgressDisplay {
+  readonly #progress: ProgressTracker;
   readonly #bars: MultiBar;
   readonly #bar: SingleBar;
   #detailsWidth = 0;
   /** A second Ctrl-C ends this program at once, and the terminal must have its cursor and its long lines back. */
   readonly #restore = () => this.#bars.stop();
 
-  constructor(options: BoardOptions) {
-    this.#progress = new Progress(options);
+  constructor(options: ProgressOptions) {
+    this.#progress = new ProgressTracker(options);
     this.#bars = new MultiBar(
       {
         stream: process.stderr,
-        format: (_options, _parameters, shown: BarLine) => this.#line(shown),
+        format: (_options, _parameters, line: BarLine) => this.#line(line),
         fps: 10,
         linewrap: false,
         hideCursor: true,
@@ -53,14 +58,14 @@ export class BarBoard implements Board {
     );
     this.#bar = this.#bars.create(1, 0, this.#payload());
     process.on("exit", this.#restore);
-    this.#bars.on("redraw-pre", () => this.#bar.update(this.#progress.share, this.#payload()));
+    this.#bars.on("redraw-pre", () => this.#bar.update(this.#progress.fraction, this.#payload()));
   }
 
-  begin(name: string): Transfer {
-    return this.#progress.begin(name);
+  start(name: string): TransferProgress {
+    return this.#progress.start(name);
   }
 
-  aside(write: () => void): void {
+  interject(write: () => void): void {
     process.stderr.write("\r\x1b[K");
     write();
     this.#bars.update();
@@ -72,12 +77,12 @@ export class BarBoard implements Board {
   }
 
   #payload(): BarLine {
-    const { title, share, details } = this.#progress;
-    return { title: printed(title, process.stderr), share, details };
+    const { title, fraction, details } = this.#progress;
+    return { title: sanitize(title, process.stderr), share: fraction, details };
   }
 
-  #line(shown: BarLine): string {
-    this.#detailsWidth = Math.max(this.#detailsWidth, shown.details.length); // so that the bar does not tremble
-    return barLine(shown, process.stderr.columns || 80, this.#detailsWidth);
+  #line(line: BarLine): string {
+    this.#detailsWidth = Math.max(this.#detailsWidth, line.details.length); // so that the bar does not tremble
+    return barLine(line, process.stderr.columns || 80, this.#detailsWidth);
   }
 }

@@ -1,54 +1,58 @@
 import { durationText, sizeText } from "./format.ts";
-import { printed } from "./shown-text.ts";
+import { sanitize } from "./shown-text.ts";
 import type { Texts } from "./texts/texts.ts";
 import { TransferMeter } from "./transfer-meter.ts";
 
 /** Shows how one file is going. */
-export interface Transfer {
+export interface TransferProgress {
   /** So many bytes of it are through; one that is repeated begins at 0 again. */
-  moved(bytes: number, total?: number): void;
+  update(bytes: number, total?: number): void;
   /** What happens with it once its bytes are through, such as `replicating 2/3`. */
   phase(text: string): void;
   end(): void;
 }
 
 /** Shows all transfers of a command. */
-export interface Board {
-  begin(name: string): Transfer;
+export interface ProgressDisplay {
+  start(name: string): TransferProgress;
   /** Writes lines that shall not end up in the middle of the progress. */
-  aside(write: () => void): void;
+  interject(write: () => void): void;
   close(): void;
 }
 
-export interface BoardOptions {
+export interface ProgressOptions {
   readonly files: number;
   /** Undefined while it is not known. */
   readonly totalBytes: number | undefined;
   readonly texts: Texts;
 }
 
-const silentTransfer: Transfer = { moved: () => undefined, phase: () => undefined, end: () => undefined };
+const silentTransfer: TransferProgress = { update: () => undefined, phase: () => undefined, end: () => undefined };
 /** For programs. */
-export const silentBoard: Board = { begin: () => silentTransfer, aside: (write) => write(), close: () => undefined };
+export const silentProgress: ProgressDisplay = {
+  start: () => silentTransfer,
+  interject: (write) => write(),
+  close: () => undefined,
+};
 
 /** What there is to show, however it is shown: one line for all files. */
-export class Progress {
-  readonly #options: BoardOptions;
+export class ProgressTracker {
+  readonly #options: ProgressOptions;
   readonly #meter = new TransferMeter();
-  readonly #open = new Map<Transfer, { readonly name: string; phase: string | undefined }>();
+  readonly #active = new Map<TransferProgress, { readonly name: string; phase: string | undefined }>();
   #totalBytes: number | undefined;
-  #ended = 0;
+  #completed = 0;
 
-  constructor(options: BoardOptions) {
+  constructor(options: ProgressOptions) {
     this.#options = options;
     this.#totalBytes = options.totalBytes;
   }
 
-  begin(name: string): Transfer {
+  start(name: string): TransferProgress {
     const state = { name, phase: undefined as string | undefined };
     let before = 0;
-    const transfer: Transfer = {
-      moved: (bytes, total) => {
+    const transfer: TransferProgress = {
+      update: (bytes, total) => {
         if (this.#options.files === 1) this.#totalBytes ??= total;
         this.#meter.add(bytes - before);
         before = bytes;
@@ -58,31 +62,31 @@ export class Progress {
         state.phase = text;
       },
       end: () => {
-        if (this.#open.delete(transfer)) this.#ended += 1;
+        if (this.#active.delete(transfer)) this.#completed += 1;
       },
     };
-    this.#open.set(transfer, state);
+    this.#active.set(transfer, state);
     return transfer;
   }
 
   /** From 0 to 1: of the bytes, or of the files where those are not known. */
-  get share(): number {
+  get fraction(): number {
     const total = this.#totalBytes;
-    if (total === undefined) return this.#ended / this.#options.files;
+    if (total === undefined) return this.#completed / this.#options.files;
     return total === 0 ? 1 : Math.min(1, this.#meter.read(total).bytes / total);
   }
 
   /** The file, or how many there are of them. */
   get title(): string {
     const { files, texts } = this.#options;
-    const [first] = this.#open.values();
-    return files === 1 ? (first?.name ?? "") : texts.progress.files(this.#ended, files);
+    const [first] = this.#active.values();
+    return files === 1 ? (first?.name ?? "") : texts.progress.files(this.#completed, files);
   }
 
   /** Rate and remaining time; once the bytes of everything under way are through, what happens with it then. */
   get details(): string {
     const { texts } = this.#options;
-    const phases = Array.from(this.#open.values(), ({ phase }) => phase);
+    const phases = Array.from(this.#active.values(), ({ phase }) => phase);
     const [phase] = phases;
     if (phase !== undefined && phases.every((each) => each !== undefined)) return phase;
     const total = this.#totalBytes;
@@ -96,29 +100,29 @@ export class Progress {
 }
 
 /** Where lines are kept, and not looked at: as seldom as this. */
-const everyKeptMs = 10_000;
+const logIntervalMs = 10_000;
 
 /** A line now and then, where something has changed; for where standard error is no terminal. */
-export class LineBoard implements Board {
-  readonly #progress: Progress;
+export class ProgressLog implements ProgressDisplay {
+  readonly #progress: ProgressTracker;
   readonly #timer: NodeJS.Timeout;
 
-  constructor(options: BoardOptions) {
-    this.#progress = new Progress(options);
+  constructor(options: ProgressOptions) {
+    this.#progress = new ProgressTracker(options);
     let last: string | undefined;
     this.#timer = setInterval(() => {
-      const { title, share, details } = this.#progress;
-      const line = `${title}  ${Math.floor(100 * share)} %  ${details}`;
-      if (line !== last) process.stderr.write(`${printed(line, process.stderr)}\n`);
+      const { title, fraction, details } = this.#progress;
+      const line = `${title}  ${Math.floor(100 * fraction)} %  ${details}`;
+      if (line !== last) process.stderr.write(`${sanitize(line, process.stderr)}\n`);
       last = line;
-    }, everyKeptMs);
+    }, logIntervalMs);
   }
 
-  begin(name: string): Transfer {
-    return this.#progress.begin(name);
+  start(name: string): TransferProgress {
+    return this.#progress.start(name);
   }
 
-  aside(write: () => void): void {
+  interject(write: () => void): void {
     write();
   }
 

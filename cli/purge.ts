@@ -1,13 +1,13 @@
 /** What `rm --forever` does with histories. */
 import type { FileVersion } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
-import { isForbidden, unlessMissing } from "./found-name.ts";
+import { isForbidden, unlessNotFound } from "./found-name.ts";
 import { inParallel } from "./in-parallel.ts";
 import { lockText } from "./lock-text.ts";
-import { Pace } from "./pace.ts";
+import { AdaptiveConcurrency } from "./pace.ts";
 import type { Session } from "./session.ts";
 
-interface Purge {
+interface PurgeScope {
   /** The newest version that the user was asked about. */
   readonly confirmedUpTo: number;
   /** Names whose files this command has removed, and reported. */
@@ -18,26 +18,28 @@ interface Purge {
 export async function purgeFolder(
   session: Session,
   prefix: string,
-  purge: Purge & { readonly isEmptied: boolean },
+  purge: PurgeScope & { readonly isEmptied: boolean },
 ): Promise<void> {
   const { output, signal } = session;
   const { versions } = session.client();
   const unreported = new Set<string>();
-  let isAllMeant = purge.isEmptied;
+  let isAllConfirmed = purge.isEmptied;
   for await (const { name, version } of versions.list({ prefix, signal })) {
-    if (version > purge.confirmedUpTo) isAllMeant = false;
+    if (version > purge.confirmedUpTo) isAllConfirmed = false;
     if (purge.removed?.has(name) !== true) unreported.add(name);
   }
   // A purge of the prefix would take the histories of the files that stay, and versions that nobody confirmed.
-  if (!isAllMeant) return await purgeNames(session, versions.list({ prefix, signal }), purge);
+  if (!isAllConfirmed) return await purgeNames(session, versions.list({ prefix, signal }), purge);
   const { locked } = await versions.purge({ prefix, signal });
   if (locked > 0) {
-    session.endAs("refused");
+    session.setExitReason("refused");
     for await (const version of versions.list({ prefix, signal })) {
       if (version.lockedUntil === undefined) continue;
       const { texts } = output;
-      const what = texts.versionOf(version.name, version.version);
-      session.fail(new CommandError("refused", texts.lockedStays(what, lockText(version, texts) ?? texts.locked)));
+      const subject = texts.versionOf(version.name, version.version);
+      session.fail(
+        new CommandError("refused", texts.lockedNotRemoved(subject, lockText(version, texts) ?? texts.locked)),
+      );
       unreported.delete(version.name);
     }
   }
@@ -48,7 +50,7 @@ export async function purgeFolder(
 export async function purgeNames(
   session: Session,
   versions: AsyncIterable<FileVersion>,
-  { confirmedUpTo, removed }: Purge,
+  { confirmedUpTo, removed }: PurgeScope,
 ): Promise<void> {
   const { signal } = session;
   async function* newestOfEach(): AsyncGenerator<FileVersion> {
@@ -58,11 +60,11 @@ export async function purgeNames(
       last = version.name;
     }
   }
-  await inParallel(newestOfEach(), new Pace(), ({ name, version }) =>
+  await inParallel(newestOfEach(), new AdaptiveConcurrency(), ({ name, version }) =>
     session.attempt(name, async () => {
-      if ((await unlessMissing(session.client().stat(name, { signal }))) !== undefined) return;
-      if (version > confirmedUpTo) throw changedMeanwhile({ name });
-      const isPurged = await unlessMissing(removeVersions(session, name));
+      if ((await unlessNotFound(session.client().stat(name, { signal }))) !== undefined) return;
+      if (version > confirmedUpTo) throw concurrentChangeError({ name });
+      const isPurged = await unlessNotFound(removeVersions(session, name));
       if (isPurged === true && removed?.has(name) !== true) reportRemoved(session, name);
     }),
   );
@@ -80,7 +82,7 @@ export async function removeVersions(session: Session, name: string): Promise<bo
   }
 }
 
-export function changedMeanwhile({ name }: { readonly name: string }): CommandError {
+export function concurrentChangeError({ name }: { readonly name: string }): CommandError {
   return new CommandError("conflict", `${name} was replaced meanwhile, and stays`, "the same command removes it now");
 }
 

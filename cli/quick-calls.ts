@@ -13,44 +13,44 @@ import { readFile, stat } from "node:fs/promises";
 import { promisify } from "node:util";
 
 /** What the system answers from memory takes less. */
-const quickMs = 0.2;
-const mostAside = 64;
+const fastCallMs = 0.2;
+const maxAsyncCalls = 64;
 
 /**
  * Calls to the system for many small files. Most are answered from memory: to wait for a thread would take several times as long. After one
  * that had to wait for a disk or another machine, the next are left to threads, side by side: the more, the more such there were.
  */
-export class QuickCalls {
+export class AdaptiveIo {
   readonly #now: () => number;
-  #aside = 0;
-  #leftAside = 0;
+  #backoff = 0;
+  #asyncCallsLeft = 0;
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
   }
 
-  async do<T>(now: () => T, aside: () => Promise<T>): Promise<T> {
-    if (this.#leftAside > 0) {
-      this.#leftAside -= 1;
-      return await aside();
+  async run<T>(now: () => T, runAsync: () => Promise<T>): Promise<T> {
+    if (this.#asyncCallsLeft > 0) {
+      this.#asyncCallsLeft -= 1;
+      return await runAsync();
     }
-    const beganMs = this.#now();
+    const startMs = this.#now();
     try {
       return now();
     } finally {
-      this.#aside = this.#now() - beganMs < quickMs ? 0 : Math.min(mostAside, 2 * this.#aside + 1);
-      this.#leftAside = this.#aside;
+      this.#backoff = this.#now() - startMs < fastCallMs ? 0 : Math.min(maxAsyncCalls, 2 * this.#backoff + 1);
+      this.#asyncCallsLeft = this.#backoff;
     }
   }
 }
 
-const [looks, reads, openings] = [new QuickCalls(), new QuickCalls(), new QuickCalls()];
+const [statCalls, readCalls, openCalls] = [new AdaptiveIo(), new AdaptiveIo(), new AdaptiveIo()];
 
 /** The facts of a path, with links followed; undefined where nothing can be seen. */
-export function lookAt(path: string): Promise<Stats | undefined> {
+export function statIfExists(path: string): Promise<Stats | undefined> {
   const none = () => undefined;
-  return looks
-    .do(
+  return statCalls
+    .run(
       () => statSync(path, { throwIfNoEntry: false }),
       () => stat(path),
     )
@@ -59,14 +59,14 @@ export function lookAt(path: string): Promise<Stats | undefined> {
 
 /** All bytes of a small regular file. */
 export function readSmallFile(path: string, signal: AbortSignal): Promise<Buffer> {
-  return reads.do(
+  return readCalls.run(
     () => readFileSync(path),
     () => readFile(path, { signal }),
   );
 }
 
-const opened = promisify(open);
-const synced = promisify((file: number, done: (error: Error | null) => void) => fsync(file, done));
+const openAsync = promisify(open);
+const fsyncAsync = promisify((file: number, done: (error: Error | null) => void) => fsync(file, done));
 
 /** Writes a new file of few bytes, and syncs it. */
 export async function writeSmallFile(
@@ -74,14 +74,14 @@ export async function writeSmallFile(
   bytes: Uint8Array,
   { mode, modifiedMs }: { readonly mode: number; readonly modifiedMs: number | undefined },
 ): Promise<void> {
-  const file = await openings.do(
+  const file = await openCalls.run(
     () => openSync(path, "wx", mode),
-    () => opened(path, "wx", mode),
+    () => openAsync(path, "wx", mode),
   );
   try {
     writeFileSync(file, bytes);
     if (modifiedMs !== undefined) setTime(file, modifiedMs / 1000);
-    await synced(file);
+    await fsyncAsync(file);
   } finally {
     closeSync(file);
   }

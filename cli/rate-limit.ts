@@ -9,16 +9,16 @@ export interface RateOptions {
   readonly limitRate?: number;
 }
 
-export const limitRate = ["--limit-rate <size>", "at most so many bytes a second, such as 2MiB", rateOf] as const;
+export const limitRate = ["--limit-rate <size>", "at most so many bytes a second, such as 2MiB", parseRate] as const;
 
-function rateOf(text: string): number {
+function parseRate(text: string): number {
   const bytes = parseSize(text) ?? 0;
   if (bytes > 0) return bytes;
   throw new InvalidArgumentError("Write it as 500KiB or 2MiB.");
 }
 
 /** So many pieces a second, or fewer that are as large as they come. */
-const piecesPerSecond = 10;
+const chunksPerSecond = 10;
 
 /** Lets no more than so many bytes a second through, of all transfers of a command together. */
 export class RateLimit {
@@ -26,7 +26,7 @@ export class RateLimit {
   readonly #now: () => number;
   readonly #pause: (ms: number, signal: AbortSignal) => Promise<unknown>;
   /** When the next bytes may pass. */
-  #freeAtMs = 0;
+  #nextSlotMs = 0;
 
   constructor(
     bytesPerSecond: number | undefined,
@@ -42,13 +42,13 @@ export class RateLimit {
     return this.#bytesPerSecond !== Number.POSITIVE_INFINITY;
   }
 
-  async *passing(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  async *throttle(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     if (!this.isSet) return yield* bytes;
-    const mostBytes = Math.ceil(this.#bytesPerSecond / piecesPerSecond);
-    for await (const piece of bytes)
-      for (let at = 0; at < piece.length; at += mostBytes) {
-        const part = piece.subarray(at, at + mostBytes);
-        await this.#turnFor(part.length, signal);
+    const maxChunkBytes = Math.ceil(this.#bytesPerSecond / chunksPerSecond);
+    for await (const chunk of bytes)
+      for (let offset = 0; offset < chunk.length; offset += maxChunkBytes) {
+        const part = chunk.subarray(offset, offset + maxChunkBytes);
+        await this.#waitForBudget(part.length, signal);
         yield part;
       }
   }
@@ -57,14 +57,14 @@ export class RateLimit {
   source(source: Source, signal: AbortSignal): Source {
     if (!this.isSet) return source;
     const opened = openSource(source, undefined);
-    const limited = () => this.passing(opened.open(), signal);
+    const limited = () => this.throttle(opened.open(), signal);
     return opened.isRepeatable ? limited : limited();
   }
 
-  async #turnFor(bytes: number, signal: AbortSignal): Promise<void> {
+  async #waitForBudget(bytes: number, signal: AbortSignal): Promise<void> {
     const nowMs = this.#now();
-    const turnMs = Math.max(nowMs, this.#freeAtMs);
-    this.#freeAtMs = turnMs + (1000 * bytes) / this.#bytesPerSecond;
-    if (turnMs > nowMs) await this.#pause(turnMs - nowMs, signal);
+    const startMs = Math.max(nowMs, this.#nextSlotMs);
+    this.#nextSlotMs = startMs + (1000 * bytes) / this.#bytesPerSecond;
+    if (startMs > nowMs) await this.#pause(startMs - nowMs, signal);
   }
 }

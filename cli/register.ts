@@ -11,7 +11,7 @@ export async function register(options: Registration, texts: Texts): Promise<Reg
   } catch (error) {
     if (!(error instanceof DepositoProblem) || error.slug !== "unauthenticated") throw error;
     if (options.adminToken !== undefined)
-      throw new CommandError("refused", texts.wrongToken, texts.wrongVariable("DEPOSITO_ADMIN_TOKEN"));
+      throw new CommandError("refused", texts.wrongToken, texts.wrongVariableHint("DEPOSITO_ADMIN_TOKEN"));
     throw new CommandError("refused", texts.registrationClosed, texts.registrationClosedHint);
   }
 }

@@ -4,18 +4,18 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { ByteRange, FileRecordJson, Progress } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
-import { continueFile, wholeFile } from "./continued-file.ts";
+import { resumeDownload, writeOptionsFor } from "./continued-file.ts";
 import { type DownloadTarget, requireWritable } from "./download-target.ts";
-import { digestOf } from "./local-files.ts";
+import { hashFile } from "./local-files.ts";
 import { localPath } from "./local-name.ts";
-import { LocalPlaces, makeFolders, setOwnFacts } from "./local-places.ts";
-import { factsOfSource, type OwnFacts } from "./own-facts.ts";
-import type { Transfer } from "./progress.ts";
-import { lookAt } from "./quick-calls.ts";
+import { applyFsAttributes, DownloadWriter, makeFolders } from "./local-places.ts";
+import { type FsAttributes, fromSourceMetadata } from "./own-facts.ts";
+import type { TransferProgress } from "./progress.ts";
+import { statIfExists } from "./quick-calls.ts";
 import type { Session } from "./session.ts";
-import { shellWord } from "./shell-word.ts";
+import { shellQuote } from "./shell-word.ts";
 
-type Source = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
+type SourceMetadata = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
 
 /** Where a file of the cluster goes; standard output if there is no path. */
 export interface Destination {
@@ -24,34 +24,34 @@ export interface Destination {
   /** What `path` must not lead out of; left out: the current folder. */
   readonly target?: DownloadTarget | undefined;
   /** What the file is to have here besides its bytes, even if those are here already. Left out: new bytes get the file's own time. */
-  readonly likeOf?: ((file: Source) => OwnFacts) | undefined;
+  readonly attributesOf?: ((file: SourceMetadata) => FsAttributes) | undefined;
   /** A file that is here with other bytes stays. */
-  readonly sparesOther?: boolean | undefined;
+  readonly keepsExisting?: boolean | undefined;
   /** As the file was; left out: as it is now. */
   readonly version?: number | undefined;
   /** As a list had it: small files come together. */
-  readonly listed?: (Pick<FileRecordJson, "size" | "sha256"> & Source) | undefined;
+  readonly listed?: (Pick<FileRecordJson, "size" | "sha256"> & SourceMetadata) | undefined;
 }
 
 /**
- * `asked` is what the person typed: the file's name, or a prefix that it was found under. `output` is `--output`.
+ * `requestedName` is what the person typed: the file's name, or a prefix that it was found under. `output` is `--output`.
  * @throws {CommandError} as `localPath`
  */
 export async function destinationFor(
   name: string,
-  asked: string,
+  requestedName: string,
   output: string | undefined,
-  isOneOfMany: boolean,
+  isMultiple: boolean,
   copyLinks = false,
 ): Promise<Destination> {
   if (output === "-") return { name, path: undefined };
-  const isFolder = async (path: string) => path.endsWith("/") || (await lookAt(path))?.isDirectory() === true;
-  if (output !== undefined && !isOneOfMany && !(await isFolder(output))) return { name, path: output, target: "named" };
+  const isFolder = async (path: string) => path.endsWith("/") || (await statIfExists(path))?.isDirectory() === true;
+  if (output !== undefined && !isMultiple && !(await isFolder(output))) return { name, path: output, target: "named" };
   // What lies under `photos/` comes as the folder `photos`, and `photos/cat.jpg` as `cat.jpg`.
-  const typed = asked.replace(/\/+$/, "");
+  const typed = requestedName.replace(/\/+$/, "");
   const start = typed.lastIndexOf("/") + 1;
   const local = localPath(name, name.slice(start));
-  const folder = join(output ?? ".", asked.endsWith("/") ? typed.slice(start) : "");
+  const folder = join(output ?? ".", requestedName.endsWith("/") ? typed.slice(start) : "");
   const path = output === undefined ? local : join(output, local);
   return { name, path, target: { folder, links: copyLinks ? "all" : "inside" } };
 }
@@ -64,98 +64,112 @@ export interface Retrieved {
   /** False where the same bytes were here already. */
   readonly isNew: boolean;
   /** Other bytes are here, and were spared. */
-  readonly isSpared?: true;
+  readonly isSkipped?: true;
 }
 
-/** Retrieves one file. Under its path there are either the old bytes or all of the new ones. `places` is for all that one command retrieves. */
+/** Retrieves one file. Under its path there are either the old bytes or all of the new ones. `writer` is for all that one command retrieves. */
 export async function retrieveFile(
   session: Session,
   destination: Destination,
   range: ByteRange | undefined,
-  transfer: Transfer,
-  places = new LocalPlaces(),
+  transfer: TransferProgress,
+  writer = new DownloadWriter(),
 ): Promise<Retrieved> {
-  const { name, path, target = currentFolder, likeOf = timeAlone, sparesOther = false, version, listed } = destination;
+  const {
+    name,
+    path,
+    target = currentFolder,
+    attributesOf = modifiedTimeOnly,
+    keepsExisting = false,
+    version,
+    listed,
+  } = destination;
   const { signal } = session;
   const client = session.client();
   if (path !== undefined) requireWritable(target, path);
   if (path !== undefined && name.endsWith("/")) return await makeFolder(path, await client.stat(name, { signal }));
-  const facts = path === undefined ? undefined : await whatIsThere(path);
-  const here =
-    path !== undefined && range === undefined && facts?.isFile() === true
-      ? { size: facts.size, sha256: await digestOf(resolve(path), signal, facts.size) } // `-` alone is standard input
+  const stats = path === undefined ? undefined : await statTargetFile(path);
+  const existing =
+    path !== undefined && range === undefined && stats?.isFile() === true
+      ? { size: stats.size, sha256: await hashFile(resolve(path), signal, stats.size) } // `-` alone is standard input
       : undefined;
-  const isSparing = sparesOther && here !== undefined;
-  const isWhole = range === undefined && version === undefined && !isSparing;
-  const begun = path === undefined || !isWhole ? undefined : await places.takeBegun(path, facts);
-  if (begun !== undefined && path !== undefined) {
-    const continued = await continueFile(
+  const keepsLocal = keepsExisting && existing !== undefined;
+  const isWhole = range === undefined && version === undefined && !keepsLocal;
+  const partial = path === undefined || !isWhole ? undefined : await writer.claimPartial(path, stats);
+  if (partial !== undefined && path !== undefined) {
+    const resumed = await resumeDownload(
       session,
-      { name, path, likeOf, sha256: here?.sha256 },
-      begun,
+      { name, path, attributesOf, sha256: existing?.sha256 },
+      partial,
       transfer,
-      places,
+      writer,
     );
-    if (continued !== undefined) return { size: continued.size, sha256: continued.sha256, isNew: true };
+    if (resumed !== undefined) return { size: resumed.size, sha256: resumed.sha256, isNew: true };
   }
   // The list was read by this command: what it says held at a moment of it.
-  if (here !== undefined && listed?.sha256 === here.sha256) return await keepHere(destination, here, listed, places);
-  const small = path === undefined || !isWhole ? undefined : await getSmall(session, { name, listed }, here?.sha256);
+  if (existing !== undefined && listed?.sha256 === existing.sha256)
+    return await keepExisting(destination, existing, listed, writer);
+  const small =
+    path === undefined || !isWhole ? undefined : await getSmall(session, { name, listed }, existing?.sha256);
   if (path !== undefined && small !== undefined) {
-    transfer.moved(small.size, small.size);
-    await places.put(path, small.bytes, { ...wholeFile(session, small), like: likeOf(small) });
+    transfer.update(small.size, small.size);
+    await writer.write(path, small.bytes, { ...writeOptionsFor(session, small), attributes: attributesOf(small) });
     return { size: small.size, sha256: small.sha256, isNew: true };
   }
-  const onProgress = ({ bytes, total }: Progress) => transfer.moved(bytes, total);
+  const onProgress = ({ bytes, total }: Progress) => transfer.update(bytes, total);
   const retrieval = await client.get(name, {
     range,
     version,
     signal,
     onProgress,
     // A 304 lacks the time and the permissions.
-    ifNoneMatch: `"${destination.likeOf === undefined ? (here?.sha256 ?? "") : ""}"`,
+    ifNoneMatch: `"${destination.attributesOf === undefined ? (existing?.sha256 ?? "") : ""}"`,
   });
-  if (retrieval === undefined || retrieval.sha256 === here?.sha256) {
+  if (retrieval === undefined || retrieval.sha256 === existing?.sha256) {
     await retrieval?.stream.cancel();
-    return await keepHere(destination, here ?? { size: 0, sha256: "" }, retrieval ?? {}, places);
+    return await keepExisting(destination, existing ?? { size: 0, sha256: "" }, retrieval ?? {}, writer);
   }
-  if (isSparing) {
+  if (keepsLocal) {
     await retrieval.stream.cancel();
-    return { size: here.size, sha256: here.sha256, isNew: false, isSpared: true };
+    return { size: existing.size, sha256: existing.sha256, isNew: false, isSkipped: true };
   }
-  const isPart = range !== undefined;
-  const bytes = Readable.from(session.rate.passing(retrieval.stream, signal));
-  if (path === undefined) await writeOut(bytes);
+  const isRange = range !== undefined;
+  const bytes = Readable.from(session.rate.throttle(retrieval.stream, signal));
+  if (path === undefined) await writeToStdout(bytes);
   else
-    await places.put(path, bytes, isPart ? undefined : { ...wholeFile(session, retrieval), like: likeOf(retrieval) });
+    await writer.write(
+      path,
+      bytes,
+      isRange ? undefined : { ...writeOptionsFor(session, retrieval), attributes: attributesOf(retrieval) },
+    );
   return { size: retrieval.range.end - retrieval.range.start, sha256: retrieval.sha256, isNew: true };
 }
 
 const currentFolder: DownloadTarget = { folder: ".", links: "inside" };
 
 /** Completes a download whose bytes are here already. */
-async function keepHere(
-  { path, likeOf }: Destination,
-  here: Pick<Retrieved, "size" | "sha256">,
-  source: Source,
-  places: LocalPlaces,
+async function keepExisting(
+  { path, attributesOf }: Destination,
+  existing: Pick<Retrieved, "size" | "sha256">,
+  source: SourceMetadata,
+  writer: DownloadWriter,
 ): Promise<Retrieved> {
-  if (path !== undefined) places.keep(path);
-  if (path !== undefined && likeOf !== undefined) await setOwnFacts(path, likeOf(source));
-  return { ...here, isNew: false };
+  if (path !== undefined) writer.markWritten(path);
+  if (path !== undefined && attributesOf !== undefined) await applyFsAttributes(path, attributesOf(source));
+  return { ...existing, isNew: false };
 }
 
-/** A file that comes with others. Undefined where it is to be asked for by itself, as one that is `here` since it was listed. */
-async function getSmall(session: Session, { name, listed }: Pick<Destination, "name" | "listed">, here = "") {
+/** A file that comes with others. Undefined where it is to be asked for by itself, as one that is `existing` since it was listed. */
+async function getSmall(session: Session, { name, listed }: Pick<Destination, "name" | "listed">, existing = "") {
   if (listed === undefined || session.rate.isSet) return undefined;
-  const small = await session.together().getSmall({ name, size: listed.size });
-  if (small === undefined || small.sha256 === here) return undefined;
-  const said: Source = small.sha256 === listed.sha256 ? listed : {}; // it was replaced since
-  return { ...small, ...said, size: small.bytes.length };
+  const small = await session.batch().getSmall({ name, size: listed.size });
+  if (small === undefined || small.sha256 === existing) return undefined;
+  const sourceMetadata: SourceMetadata = small.sha256 === listed.sha256 ? listed : {}; // it was replaced since
+  return { ...small, ...sourceMetadata, size: small.bytes.length };
 }
 
-function timeAlone(file: Source): OwnFacts {
-  return { ...factsOfSource(file), mode: undefined };
+function modifiedTimeOnly(file: SourceMetadata): FsAttributes {
+  return { ...fromSourceMetadata(file), mode: undefined };
 }
 
 /** S3 has no folders: its programs deposit a file without bytes whose name ends with `/`. */
@@ -164,42 +178,42 @@ async function makeFolder(path: string, { name, size, sha256 }: FileRecordJson):
     throw new CommandError(
       "failed",
       `${name} has bytes, and can only be a folder here`,
-      `deposito cat ${shellWord(name)} writes them to standard output`,
+      `deposito cat ${shellQuote(name)} writes them to standard output`,
     );
-  await factsAt(path);
+  await statCheckingParents(path);
   return { size, sha256, isNew: (await makeFolders(path)) !== undefined };
 }
 
 /** @throws {CommandError} where there can be no file */
-async function whatIsThere(path: string): Promise<Stats | undefined> {
-  const facts = await factsAt(path);
-  if (facts?.isDirectory() === true) throw new CommandError("failed", `${path} is a folder here`, anotherPlace);
-  return facts;
+async function statTargetFile(path: string): Promise<Stats | undefined> {
+  const stats = await statCheckingParents(path);
+  if (stats?.isDirectory() === true) throw new CommandError("failed", `${path} is a folder here`, outputHint);
+  return stats;
 }
 
-async function factsAt(path: string): Promise<Stats | undefined> {
-  const facts = await lookAt(path);
-  if (facts !== undefined) return facts;
-  for (let [place, above] = [path, dirname(path)]; place !== above; [place, above] = [above, dirname(above)]) {
-    const folder = await lookAt(above);
+async function statCheckingParents(path: string): Promise<Stats | undefined> {
+  const stats = await statIfExists(path);
+  if (stats !== undefined) return stats;
+  for (let [child, parent] = [path, dirname(path)]; child !== parent; [child, parent] = [parent, dirname(parent)]) {
+    const folder = await statIfExists(parent);
     if (folder?.isDirectory() === true) break;
     if (folder !== undefined)
-      throw new CommandError("failed", `${path} needs a folder where a file is here`, anotherPlace);
+      throw new CommandError("failed", `${path} needs a folder where a file is here`, outputHint);
   }
   return undefined;
 }
 
-const anotherPlace = "choose another place with --output";
+const outputHint = "choose another place with --output";
 
 /** The reader may have read enough (`deposito cat large | head`). */
-function unlessEnough(error: NodeJS.ErrnoException): void {
+function ignoreBrokenPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== "EPIPE") throw error;
 }
 
 /** To standard output, which stays open. */
-async function writeOut(bytes: Readable): Promise<void> {
+async function writeToStdout(bytes: Readable): Promise<void> {
   const { fd } = process.stdout;
   // Of a piece for which a disk has only half the room, `process.stdout` loses the rest without a word.
   if (fstatSync(fd).isFile()) await pipeline(bytes, createWriteStream("", { fd, autoClose: false }));
-  else await pipeline(bytes, process.stdout, { end: false }).catch(unlessEnough);
+  else await pipeline(bytes, process.stdout, { end: false }).catch(ignoreBrokenPipe);
 }

@@ -8,23 +8,23 @@ import {
   type Retry,
   type Together,
 } from "../client/index.ts";
-import { trustAuthority } from "./authority.ts";
+import { trustCaCertificates } from "./authority.ts";
 import { CommandError } from "./command-error.ts";
-import { endAtOnce } from "./end-at-once.ts";
-import { onEndSignal } from "./end-signals.ts";
-import { type Ending, exitCodes } from "./exit-codes.ts";
-import { type Failure, failureOf } from "./failure.ts";
-import { type IdentityOptions, identify } from "./identity.ts";
-import { followNodes, learnNodes } from "./other-nodes.ts";
+import { forceExit } from "./end-at-once.ts";
+import { onExitSignal } from "./end-signals.ts";
+import { type ExitReason, exitCodes } from "./exit-codes.ts";
+import { type Failure, toFailure } from "./failure.ts";
+import { type ProfileSelection, resolveProfile } from "./identity.ts";
+import { addJoinedNodes, pruneRemovedNodes } from "./other-nodes.ts";
 import { Output } from "./output.ts";
 import { PausedUploads } from "./paused-uploads.ts";
 import { type Profile, Profiles } from "./profiles.ts";
 import { RateLimit } from "./rate-limit.ts";
-import { SilentNodes } from "./silent-nodes.ts";
+import { UnreachableNodes } from "./silent-nodes.ts";
 import { textsFor } from "./texts/texts.ts";
 
 /** What every command that speaks to a cluster takes. */
-export interface CommonOptions extends IdentityOptions {
+export interface CommonOptions extends ProfileSelection {
   /** Seconds. */
   readonly patience?: number;
   readonly json?: boolean;
@@ -43,23 +43,23 @@ export class Session {
   readonly rate: RateLimit;
   readonly #options: CommonOptions;
   readonly #environment: NodeJS.ProcessEnv;
-  readonly #silentNodes: SilentNodes;
+  readonly #unreachableNodes: UnreachableNodes;
   /** Endpoints that were reported as not answering. */
-  readonly #told = new Set<string>();
-  #hasSilentNode = false;
-  #identity: Profile | undefined;
+  readonly #reportedEndpoints = new Set<string>();
+  #hasUnreachableNode = false;
+  #profile: Profile | undefined;
   #client: DepositoClient | undefined;
-  #together: Together | undefined;
+  #batch: Together | undefined;
   #operator: OperatorClient | undefined;
   #pausedUploads: PausedUploads | undefined;
-  #ending: Ending = "done";
+  #exitReason: ExitReason = "done";
   #attempts = 0;
   #succeeded = 0;
   #failed = 0;
   /** The first ones. */
   readonly #failures: Failure[] = [];
   /** How many things were attempted before the first one. */
-  #failedAfter = 0;
+  #attemptsAtFirstFailure = 0;
 
   constructor(options: CommonOptions, environment: NodeJS.ProcessEnv, signal: AbortSignal) {
     this.#options = options;
@@ -67,7 +67,7 @@ export class Session {
     this.signal = signal;
     this.rate = new RateLimit(options.limitRate);
     this.profiles = new Profiles(environment);
-    this.#silentNodes = new SilentNodes(dirname(this.profiles.file));
+    this.#unreachableNodes = new UnreachableNodes(dirname(this.profiles.file));
     this.output = new Output({
       texts: textsFor(environment),
       isJson: options.json === true,
@@ -77,18 +77,18 @@ export class Session {
 
   /** The nodes that this command speaks to. */
   get endpoints(): readonly string[] {
-    return this.#who().endpoints;
+    return this.#resolveProfile().endpoints;
   }
 
   /** What this client was interrupted in the middle of depositing, on this machine. */
   get pausedUploads(): PausedUploads {
-    this.#pausedUploads ??= new PausedUploads(dirname(this.profiles.file), this.#who().clientId ?? "");
+    this.#pausedUploads ??= new PausedUploads(dirname(this.profiles.file), this.#resolveProfile().clientId ?? "");
     return this.#pausedUploads;
   }
 
   /** @throws {CommandError} `usage` where no cluster or no client is known */
   client(): DepositoClient {
-    const { clientId, secret } = this.#who();
+    const { clientId, secret } = this.#resolveProfile();
     if (clientId === undefined || secret === undefined) throw this.notLoggedIn();
     // One for the whole command: it remembers which node answers.
     this.#client ??= new DepositoClient({ ...this.#connection(), clientId, secret });
@@ -96,14 +96,14 @@ export class Session {
   }
 
   /** The same client, for what is asked of it for many files at a time. @throws likewise */
-  together(): Together {
-    this.#together ??= this.client().together({ signal: this.signal });
-    return this.#together;
+  batch(): Together {
+    this.#batch ??= this.client().together({ signal: this.signal });
+    return this.#batch;
   }
 
   /** @throws {CommandError} `refused` where no admin token is known */
   operator(): OperatorClient {
-    const { adminToken } = this.#who();
+    const { adminToken } = this.#resolveProfile();
     const { needsOperator, needsOperatorHint } = this.output.texts;
     if (adminToken === undefined) throw new CommandError("refused", needsOperator, needsOperatorHint);
     this.#operator ??= new OperatorClient({ ...this.#connection(), adminToken });
@@ -111,30 +111,31 @@ export class Session {
   }
 
   /** For reading the state of the cluster: an operator sees more of it than a client. */
-  watcher(): Pick<OperatorClient, "cluster" | "events" | "whatIf"> {
-    return this.#who().adminToken === undefined ? this.client() : this.operator();
+  clusterView(): Pick<OperatorClient, "cluster" | "events" | "whatIf"> {
+    return this.#resolveProfile().adminToken === undefined ? this.client() : this.operator();
   }
 
   /** @throws {CommandError} `failed` for a link that leads past the TLS proxy through which the nodes are reached */
-  refuseInClear(url: string): void {
-    const { linkInClear, linkInClearHint } = this.output.texts;
+  refusePlaintextLink(url: string): void {
+    const { plaintextLink, plaintextLinkHint } = this.output.texts;
     const isSecure = this.endpoints.every((endpoint) => endpoint.startsWith("https:"));
     if (isSecure && !url.startsWith("https:"))
-      throw new CommandError("failed", linkInClear(new URL(url).origin), linkInClearHint);
+      throw new CommandError("failed", plaintextLink(new URL(url).origin), plaintextLinkHint);
   }
 
   /** Does one of several things. A failure is reported, and is thrown only if the others would fail for the same reason. */
-  async attempt(subject: string, act: () => Promise<void>): Promise<void> {
+  async attempt(subject: string, action: () => Promise<void>): Promise<void> {
     this.#attempts += 1;
     const succeededBefore = this.#succeeded;
     try {
-      await act();
+      await action();
       this.#succeeded += 1;
     } catch (error) {
-      const { ending, slug } = failureOf(error, this.output.texts);
+      const { exitReason, slug } = toFailure(error, this.output.texts);
       // Nothing got through while this was retried: each of the others would wait out the timeout too.
       const isStuck = slug === "no-quorum" && this.#succeeded === succeededBefore;
-      if (ending === "interrupted" || ending === "refused" || error instanceof NodesUnreachable || isStuck) throw error;
+      if (exitReason === "interrupted" || exitReason === "refused" || error instanceof NodesUnreachable || isStuck)
+        throw error;
       this.fail(error, subject);
     }
   }
@@ -142,12 +143,12 @@ export class Session {
   /** Reports a failure; the command ends with the code of the first one. */
   fail(error: unknown, subject?: string): void {
     const { texts } = this.output;
-    const failure = failureOf(error, texts, subject);
-    this.endAs(failure.ending);
-    if (failure.ending === "interrupted") return this.output.note(texts.interrupted);
-    if (this.#failed === 0) this.#failedAfter = this.#attempts;
+    const failure = toFailure(error, texts, subject);
+    this.setExitReason(failure.exitReason);
+    if (failure.exitReason === "interrupted") return this.output.note(texts.interrupted);
+    if (this.#failed === 0) this.#attemptsAtFirstFailure = this.#attempts;
     this.#failed += 1;
-    if (this.#failures.length < mostRepeated) this.#failures.push(failure);
+    if (this.#failures.length < maxRepeatedFailures) this.#failures.push(failure);
     this.output.failure(failure.slug === "unauthenticated" ? { ...failure, hint: this.#hintForRefusal() } : failure);
   }
 
@@ -155,10 +156,13 @@ export class Session {
   repeatFailures(): void {
     const [first] = this.#failures;
     const { isJson, texts } = this.output;
-    if (first === undefined || isJson || this.#attempts - this.#failedAfter < outOfSight) return;
+    if (first === undefined || isJson || this.#attempts - this.#attemptsAtFirstFailure < screenLines) return;
     const messages = this.#failures.flatMap(({ message }) => message);
-    const more = this.#failed > mostRepeated ? ["…"] : [];
-    this.output.failure({ ending: first.ending, message: [texts.failedInAll(this.#failed), ...messages, ...more] });
+    const more = this.#failed > maxRepeatedFailures ? ["…"] : [];
+    this.output.failure({
+      exitReason: first.exitReason,
+      message: [texts.failureSummary(this.#failed), ...messages, ...more],
+    });
   }
 
   /** What helps where the credentials were refused, by where they are from. */
@@ -169,92 +173,94 @@ export class Session {
     // Where both are used, the operator's requests come last.
     if (this.#operator !== undefined)
       return isFromEnvironment && isSet("DEPOSITO_ADMIN_TOKEN")
-        ? texts.wrongVariable("DEPOSITO_ADMIN_TOKEN")
-        : texts.renewToken;
-    if (isFromEnvironment && isSet("DEPOSITO_CLIENT_SECRET")) return texts.wrongVariable("DEPOSITO_CLIENT_SECRET");
+        ? texts.wrongVariableHint("DEPOSITO_ADMIN_TOKEN")
+        : texts.renewTokenHint;
+    if (isFromEnvironment && isSet("DEPOSITO_CLIENT_SECRET")) return texts.wrongVariableHint("DEPOSITO_CLIENT_SECRET");
     // Another login would make another client, without the files of this one.
-    return this.#identity?.rotationKey === undefined ? texts.hints["unauthenticated"] : texts.rotateAgain;
+    return this.#profile?.rotationKey === undefined ? texts.hints["unauthenticated"] : texts.rotateAgainHint;
   }
 
   /** Reports a failure that does not end the command. @throws the error itself after Ctrl-C */
-  tell(error: unknown): void {
-    const failure = failureOf(error, this.output.texts);
-    if (failure.ending === "interrupted") throw error;
+  warn(error: unknown): void {
+    const failure = toFailure(error, this.output.texts);
+    if (failure.exitReason === "interrupted") throw error;
     this.output.failure(failure);
   }
 
   /** Sets how the command ends, unless something failed already. */
-  endAs(ending: Ending): void {
-    if (this.#ending === "done") this.#ending = ending;
+  setExitReason(exitReason: ExitReason): void {
+    if (this.#exitReason === "done") this.#exitReason = exitReason;
   }
 
   get exitCode(): number {
-    return exitCodes[this.#ending].code;
+    return exitCodes[this.#exitReason].code;
   }
 
-  #who(): Profile {
-    if (this.#identity === undefined) {
-      this.#identity = identify(this.#options, this.#environment, this.profiles, this.output.texts);
-      trustAuthority(this.#identity.ca);
+  #resolveProfile(): Profile {
+    if (this.#profile === undefined) {
+      this.#profile = resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts);
+      trustCaCertificates(this.#profile.ca);
     }
-    return this.#identity;
+    return this.#profile;
   }
 
   #connection(): ConnectionOptions {
-    const { endpoints } = this.#who();
+    const { endpoints } = this.#resolveProfile();
     if (endpoints.length === 0) throw this.notLoggedIn();
     const { patience } = this.#options;
     const limitMs = patience === undefined ? undefined : 1000 * patience;
     return {
-      endpoints: this.#silentNodes.order(endpoints),
-      retry: { limitMs, onRetry: (retry) => this.#tellRetry(retry) },
+      endpoints: this.#unreachableNodes.reachableFirst(endpoints),
+      retry: { limitMs, onRetry: (retry) => this.#reportRetry(retry) },
     };
   }
 
   /** The error where no cluster or no client is known. */
   notLoggedIn(): CommandError {
-    const { notLoggedIn, notLoggedInHint, noneInUse, noneInUseHint } = this.output.texts;
+    const { notLoggedIn, notLoggedInHint, noCurrentProfile, noCurrentProfileHint } = this.output.texts;
     const { current, names } = this.profiles;
-    if (current === undefined && names.length > 0) return new CommandError("usage", noneInUse, noneInUseHint(names));
+    if (current === undefined && names.length > 0)
+      return new CommandError("usage", noCurrentProfile, noCurrentProfileHint(names));
     return new CommandError("usage", notLoggedIn, notLoggedInHint);
   }
 
   /** Updates the profile's nodes: new ones take over when the old ones are gone, and a removed one would be waited for again and again. */
-  async followNodes(): Promise<void> {
+  async refreshNodes(): Promise<void> {
     const client = this.#client ?? this.#operator;
-    const isNamed = this.#options.endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
-    const isOver = this.#ending === "unavailable" || this.#ending === "refused" || this.signal.aborted;
-    if (client === undefined || isNamed || isOver) return;
+    const hasExplicitEndpoints =
+      this.#options.endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
+    const shouldSkip = this.#exitReason === "unavailable" || this.#exitReason === "refused" || this.signal.aborted;
+    if (client === undefined || hasExplicitEndpoints || shouldSkip) return;
     try {
       const { profile = this.profiles.current } = this.#options;
       // During a long command, a profile of another cluster may have become the one in use.
       if (profile === undefined || this.profiles.find(profile)?.endpoints.join() !== this.endpoints.join()) return;
-      if (this.#hasSilentNode && this.#client !== undefined)
-        await followNodes(this.profiles, profile, this.#client, this.signal);
-      await learnNodes(this.profiles, profile, { client, silentNodes: this.#silentNodes }, this.signal);
+      if (this.#hasUnreachableNode && this.#client !== undefined)
+        await pruneRemovedNodes(this.profiles, profile, this.#client, this.signal);
+      await addJoinedNodes(this.profiles, profile, { client, unreachableNodes: this.#unreachableNodes }, this.signal);
     } catch {
       // The command itself is done, and the next one tries again.
     }
   }
 
   /** Reports each node once, however often it is asked again. */
-  #tellRetry({ endpoint, error, pauseMs }: Retry): void {
-    if (this.#told.has(endpoint)) return;
-    this.#told.add(endpoint);
+  #reportRetry({ endpoint, error, pauseMs }: Retry): void {
+    if (this.#reportedEndpoints.has(endpoint)) return;
+    this.#reportedEndpoints.add(endpoint);
     if (!(error instanceof DepositoProblem)) {
-      this.#silentNodes.add(endpoint);
-      this.#hasSilentNode = true;
+      this.#unreachableNodes.add(endpoint);
+      this.#hasUnreachableNode = true;
     }
     const { texts } = this.output;
-    if (error instanceof DepositoProblem) return this.output.note(texts.cannotNow(endpoint, error.detail));
+    if (error instanceof DepositoProblem) return this.output.note(texts.retryingAfterRefusal(endpoint, error.detail));
     const reason = texts.reasons[error.message] ?? error.message;
-    this.output.note(pauseMs === 0 ? texts.nextNode(endpoint, reason) : texts.againSoon(endpoint, reason));
+    this.output.note(pauseMs === 0 ? texts.tryingNextNode(endpoint, reason) : texts.retryingSoon(endpoint, reason));
   }
 }
 
 /** So many lines are about a screen. */
-const outOfSight = 20;
-const mostRepeated = 100;
+const screenLines = 20;
+const maxRepeatedFailures = 100;
 
 /** A terminal and npx may both deliver one Ctrl-C; only a later one is a second. */
 const secondSignalMs = 500;
@@ -262,7 +268,7 @@ const secondSignalMs = 500;
 /** Runs a command to its end, whatever happens in it, and leaves its exit code to the process. */
 export async function inSession(
   options: CommonOptions,
-  act: (session: Session) => Promise<void>,
+  action: (session: Session) => Promise<void>,
   { isInterruptible = true }: { readonly isInterruptible?: boolean } = {},
 ): Promise<void> {
   const interruption = new AbortController();
@@ -272,20 +278,20 @@ export async function inSession(
       interruptedAtMs = performance.now();
       interruption.abort();
     } else if (performance.now() - interruptedAtMs > secondSignalMs) {
-      endAtOnce(exitCodes.interrupted.code); // who asks again does not want to wait
+      forceExit(exitCodes.interrupted.code); // who asks again does not want to wait
     }
   };
-  const stopListening = isInterruptible ? onEndSignal(interrupt) : () => undefined;
+  const stopListening = isInterruptible ? onExitSignal(interrupt) : () => undefined;
   const session = new Session(options, process.env, interruption.signal);
   try {
-    await act(session);
+    await action(session);
   } catch (error) {
-    session.output.closeBoard();
+    session.output.closeProgress();
     session.fail(error);
   }
-  session.output.closeBoard();
+  session.output.closeProgress();
   session.repeatFailures();
-  await session.followNodes();
+  await session.refreshNodes();
   process.exitCode = session.exitCode;
   stopListening();
 }

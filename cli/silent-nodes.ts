@@ -2,10 +2,10 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 /** So long a node that did not answer is asked last. */
-const rememberedMs = 10 * 60_000;
+const ttlMs = 10 * 60_000;
 
 /** Remembers across commands which nodes did not answer: a machine that is gone is waited for once, and not by each command. */
-export class SilentNodes {
+export class UnreachableNodes {
   readonly #file: string;
   readonly #now: () => number;
 
@@ -16,9 +16,12 @@ export class SilentNodes {
   }
 
   /** The same nodes, those that did not answer lately last. */
-  order(endpoints: readonly string[]): readonly string[] {
-    const silent = this.#read();
-    return [...endpoints.filter((each) => !(each in silent)), ...endpoints.filter((each) => each in silent)];
+  reachableFirst(endpoints: readonly string[]): readonly string[] {
+    const unreachable = this.#read();
+    return [
+      ...endpoints.filter((endpoint) => !(endpoint in unreachable)),
+      ...endpoints.filter((endpoint) => endpoint in unreachable),
+    ];
   }
 
   has(endpoint: string): boolean {
@@ -38,7 +41,7 @@ export class SilentNodes {
   #read(): Readonly<Record<string, number>> {
     try {
       const times = JSON.parse(readFileSync(this.#file, "utf8")) as Readonly<Record<string, number>>;
-      return Object.fromEntries(Object.entries(times).filter(([, atMs]) => this.#now() - atMs < rememberedMs));
+      return Object.fromEntries(Object.entries(times).filter(([, atMs]) => this.#now() - atMs < ttlMs));
     } catch {
       return {};
     }

@@ -1,15 +1,15 @@
 import { createReadStream } from "node:fs";
-import { type FileTerms, hasTerms, termsOf } from "../client/file-terms.ts";
+import { type FileMetadata, hasMetadata, pickMetadata } from "../client/file-terms.ts";
 import type { DepositAnswerJson, FileRecordJson } from "../client/index.ts";
 import { isUnknownRoute } from "../client/many/results.ts";
 import type * as MediaTypes from "../node/base/media-type.ts";
-import { failedCondition, unlessMissing } from "./found-name.ts";
-import { compareBytes, type KnownFile } from "./known-files.ts";
-import { type LocalFile, pieceBytes } from "./local-files.ts";
+import { isPreconditionFailure, unlessNotFound } from "./found-name.ts";
+import { compareBytes, type FileWithRecord } from "./known-files.ts";
+import { chunkBytes, type LocalFile } from "./local-files.ts";
 import type { Session } from "./session.ts";
 
 /** How files shall be deposited. */
-export interface DepositWishes extends FileTerms {
+export interface DepositSettings extends FileMetadata {
   readonly ifMatch?: string | undefined;
   readonly ifNoneMatch?: string | undefined;
   /** So long for replicas that are missing, once there are as many as make it safe; not at all if left out. */
@@ -17,40 +17,43 @@ export interface DepositWishes extends FileTerms {
 }
 
 /** Deposits a file without sending it, where the cluster has its bytes; undefined where they must be sent. */
-export async function keepStanding(
+export async function depositIfUnchanged(
   session: Session,
-  known: KnownFile,
-  { ifMatch, ifNoneMatch, ...wishes }: DepositWishes,
+  entry: FileWithRecord,
+  { ifMatch, ifNoneMatch, ...settings }: DepositSettings,
 ): Promise<DepositAnswerJson | undefined> {
   if (ifMatch !== undefined || ifNoneMatch !== undefined) return undefined; // for the cluster to decide
-  if (isGone(known.record)) return undefined;
+  if (isUnreadable(entry.record)) return undefined;
   const { signal } = session;
-  const { file } = known;
-  const { record, isSame, bytes } = await compareBytes(session, known);
-  if (record === undefined || !isSame || isGone(record)) return undefined;
-  const contentType = wishes.contentType ?? (await betterType(file, record, bytes, signal));
+  const { file } = entry;
+  const { record, isSame, bytes } = await compareBytes(session, entry);
+  if (record === undefined || !isSame || isUnreadable(record)) return undefined;
+  const contentType = settings.contentType ?? (await detectContentType(file, record, bytes, signal));
   // The type is sent only to change it: another program may have chosen one since the record was read.
-  const isTypeKept = wishes.contentType === undefined && contentType === record.contentType;
-  return await depositAgain(session, record, { ...termsOf(wishes), contentType: isTypeKept ? undefined : contentType });
+  const isTypeKept = settings.contentType === undefined && contentType === record.contentType;
+  return await depositByDigest(session, record, {
+    ...pickMetadata(settings),
+    contentType: isTypeKept ? undefined : contentType,
+  });
 }
 
 /**
  * Deposits the bytes of `record` by their digest; undefined where they must be sent. The cluster has to see the deposit even if
  * nothing differs: it renews the file's age, and turns a default replica count into a chosen one.
  */
-export async function depositAgain(
+export async function depositByDigest(
   session: Session,
   record: FileRecordJson,
-  terms: FileTerms,
+  metadata: FileMetadata,
 ): Promise<DepositAnswerJson | undefined> {
   const { name, sha256, size } = record;
-  const isUnchanged = hasTerms(record, withoutOwn(terms));
+  const isUnchanged = hasMetadata(record, withoutSourceMetadata(metadata));
   try {
-    const answer = await session.together().putByDigest({ ...terms, name, sha256, size });
-    return answer !== undefined && isUnchanged ? { ...answer, outcome: "unchanged" } : answer;
+    const result = await session.batch().putByDigest({ ...metadata, name, sha256, size });
+    return result !== undefined && isUnchanged ? { ...result, outcome: "unchanged" } : result;
   } catch (error) {
     // No condition was sent, so this one is that of an add-only key. Nodes without the route have no rules, and so no ages.
-    const isAddOnly = failedCondition(error);
+    const isAddOnly = isPreconditionFailure(error);
     if (!isAddOnly && !isUnknownRoute(error)) throw error;
     if (!isUnchanged) return undefined;
     if (isAddOnly) warnNotRenewed(session);
@@ -69,25 +72,25 @@ function warnNotRenewed(session: Session): void {
  * What stands there after a condition has failed, if it is what was wished: a command that is repeated has nothing left to do
  * (RFC 9110 §13.1.1).
  */
-export async function alreadyDone(
+export async function findMatchingDeposit(
   session: Session,
-  { file }: KnownFile,
-  wishes: DepositWishes,
+  { file }: FileWithRecord,
+  settings: DepositSettings,
 ): Promise<DepositAnswerJson | undefined> {
-  const now = await unlessMissing(session.client().stat(file.name, { signal: session.signal }));
-  const { record, isSame } = await compareBytes(session, { file, record: now, askedAtMs: performance.now() });
+  const current = await unlessNotFound(session.client().stat(file.name, { signal: session.signal }));
+  const { record, isSame } = await compareBytes(session, { file, record: current, fetchedAtMs: performance.now() });
   // Empty files are deposited as locks: there another program has won.
-  if (record === undefined || !isSame || isGone(record) || record.size === 0) return undefined;
-  return hasTerms(record, withoutOwn(wishes)) ? { ...record, outcome: "unchanged" } : undefined;
+  if (record === undefined || !isSame || isUnreadable(record) || record.size === 0) return undefined;
+  return hasMetadata(record, withoutSourceMetadata(settings)) ? { ...record, outcome: "unchanged" } : undefined;
 }
 
 /** Without what is said of the file here, which may be touched or copied, and has the same bytes. */
-function withoutOwn(terms: FileTerms): FileTerms {
-  return { ...terms, sourceModifiedAt: undefined, sourceMode: undefined };
+function withoutSourceMetadata(metadata: FileMetadata): FileMetadata {
+  return { ...metadata, sourceModifiedAt: undefined, sourceMode: undefined };
 }
 
 /** The record outlives its last replica: only the bytes bring the file back. */
-export function isGone(record: Pick<FileRecordJson, "state"> | undefined): boolean {
+export function isUnreadable(record: Pick<FileRecordJson, "state"> | undefined): boolean {
   return record?.state === "lost" || record?.state === "unreachable";
 }
 
@@ -95,20 +98,20 @@ export function isGone(record: Pick<FileRecordJson, "state"> | undefined): boole
 let mediaTypes: Promise<typeof MediaTypes> | undefined;
 
 /** The content type of the record; where that is the unknown one, what the name and the bytes say. */
-async function betterType(
+async function detectContentType(
   { path, name }: LocalFile,
   { contentType }: FileRecordJson,
   bytes: Uint8Array | undefined,
   signal: AbortSignal,
 ): Promise<string> {
   mediaTypes ??= import("../node/base/media-type.ts");
-  const { mediaTypeOf, TextCheck, unknownType } = await mediaTypes;
-  if (contentType !== unknownType) return contentType;
-  const check = new TextCheck();
-  for await (const piece of bytes === undefined
-    ? createReadStream(path, { highWaterMark: pieceBytes, signal })
+  const { mediaTypeOf, TextDetector, defaultMediaType } = await mediaTypes;
+  if (contentType !== defaultMediaType) return contentType;
+  const check = new TextDetector();
+  for await (const chunk of bytes === undefined
+    ? createReadStream(path, { highWaterMark: chunkBytes, signal })
     : [bytes]) {
-    check.update(piece as Buffer);
+    check.update(chunk as Buffer);
     if (!check.mayBeText) break;
   }
   return mediaTypeOf(name, check.isText);

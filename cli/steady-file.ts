@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import type { Source } from "../client/index.ts";
 import { CommandError } from "./command-error.ts";
-import { pieceBytes } from "./local-files.ts";
-import { type OwnFacts, ownFacts } from "./own-facts.ts";
+import { chunkBytes } from "./local-files.ts";
+import { attributesFromStats, type FsAttributes } from "./own-facts.ts";
 import { readSmallFile } from "./quick-calls.ts";
 
 // Another program may write to a file while it is read, and what was read would be a mixture of two versions that never
@@ -25,74 +25,83 @@ import { readSmallFile } from "./quick-calls.ts";
 const settledMs = 250;
 const quietMs = 2 * 60_000;
 /** A small file is read so often before it is refused. */
-const attempts = 4;
+const maxAttempts = 4;
 
 /** A file as it was at one moment, to be sent any number of times. */
-export interface SteadyFile {
+export interface StableFile {
   readonly source: Source;
   readonly sizeBytes: number;
   /** In hex; left out for a file in memory, which the library hashes. */
   readonly sha256?: string | undefined;
   /** Those that it had with these bytes. */
-  readonly own: OwnFacts;
+  readonly attributes: FsAttributes;
   /** Another file, or this one with other bytes, has another; left out where that is not certain, or the file is small. */
   readonly identity?: string | undefined;
 }
 
 /** @throws {CommandError} `conflict` for a file that changes all the time; the source of a large one throws it at its end */
-export async function steadyFile(path: string, signal: AbortSignal): Promise<SteadyFile> {
+export async function readStableFile(path: string, signal: AbortSignal): Promise<StableFile> {
   for (let attempt = 1; ; attempt++) {
     // Synchronous, because the system has the facts in memory.
-    const facts = statSync(path, { bigint: true });
-    const own = ownFacts(facts);
-    if (facts.size > pieceBytes) return { ...(await steadyStream(path, facts, signal)), own };
+    const stats = statSync(path, { bigint: true });
+    const attributes = attributesFromStats(stats);
+    if (stats.size > chunkBytes) return { ...(await stableStream(path, stats, signal)), attributes };
     // Of files without a size some never end.
-    const bytes = facts.size === 0n ? await readFile(path, { signal }) : await readSmallFile(path, signal);
-    const isSame = await isReadAgain(path, bytes, facts, signal);
-    const now = statSync(path, { bigint: true });
-    if (isSame && isUnchanged(facts, now) && now.ctimeNs === facts.ctimeNs)
-      return { source: bytes, sizeBytes: bytes.byteLength, own };
-    if (attempt === attempts) throw changedError(path);
+    const bytes = stats.size === 0n ? await readFile(path, { signal }) : await readSmallFile(path, signal);
+    const isSame = await matchesSecondRead(path, bytes, stats, signal);
+    const current = statSync(path, { bigint: true });
+    if (isSame && isUnchanged(stats, current) && current.ctimeNs === stats.ctimeNs)
+      return { source: bytes, sizeBytes: bytes.byteLength, attributes };
+    if (attempt === maxAttempts) throw changedError(path);
   }
 }
 
 /** Whether a second reading, where one is needed, has the same bytes. */
-async function isReadAgain(path: string, bytes: Buffer, facts: BigIntStats, signal: AbortSignal): Promise<boolean> {
-  if (facts.size === 0n) return true; // the system makes such files while they are read, as those of /proc
-  if (facts.size !== BigInt(bytes.byteLength)) return false;
-  if (isQuiet(facts)) return true;
-  await untilSettled(facts, signal);
+async function matchesSecondRead(
+  path: string,
+  bytes: Buffer,
+  stats: BigIntStats,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (stats.size === 0n) return true; // the system makes such files while they are read, as those of /proc
+  if (stats.size !== BigInt(bytes.byteLength)) return false;
+  if (isQuiet(stats)) return true;
+  await waitUntilSettled(stats, signal);
   return bytes.equals(await readSmallFile(path, signal));
 }
 
-async function steadyStream(path: string, facts: BigIntStats, signal: AbortSignal): Promise<Omit<SteadyFile, "own">> {
-  const sizeBytes = Number(facts.size);
+async function stableStream(
+  path: string,
+  stats: BigIntStats,
+  signal: AbortSignal,
+): Promise<Omit<StableFile, "attributes">> {
+  const sizeBytes = Number(stats.size);
   const first = await withFile(path, (file) => digestsOf(file, sizeBytes, signal));
-  await untilSettled(facts, signal);
+  await waitUntilSettled(stats, signal);
   const source = async function* (): AsyncGenerator<Uint8Array> {
     const file = await open(path);
     try {
       let checksum = 0;
-      for await (const piece of piecesOf(file, sizeBytes)) {
-        checksum = crc32(piece, checksum);
-        yield piece;
+      for await (const chunk of readChunks(file, sizeBytes)) {
+        checksum = crc32(chunk, checksum);
+        yield chunk;
       }
-      const now = await file.stat({ bigint: true });
+      const current = await file.stat({ bigint: true });
       // A program can set a file's time back, but not that of its inode, which a new name or owner changes too.
-      const last = now.ctimeNs === facts.ctimeNs ? first : await digestsOf(file, sizeBytes, signal);
-      if (!isUnchanged(facts, now) || first.checksum !== checksum || last.checksum !== checksum)
+      const last = current.ctimeNs === stats.ctimeNs ? first : await digestsOf(file, sizeBytes, signal);
+      if (!isUnchanged(stats, current) || first.checksum !== checksum || last.checksum !== checksum)
         throw changedError(path);
     } finally {
       await file.close();
     }
   };
-  const { dev, ino, size, mtimeNs, ctimeNs } = facts;
-  const identity = isQuiet(facts) ? [dev, ino, size, mtimeNs, ctimeNs].join(" ") : undefined;
+  const { dev, ino, size, mtimeNs, ctimeNs } = stats;
+  const identity = isQuiet(stats) ? [dev, ino, size, mtimeNs, ctimeNs].join(" ") : undefined;
   return { source, sizeBytes, sha256: first.sha256, identity };
 }
 
-function piecesOf(file: FileHandle, sizeBytes: number): AsyncIterable<Buffer> {
-  return file.createReadStream({ highWaterMark: pieceBytes, start: 0, end: sizeBytes - 1, autoClose: false });
+function readChunks(file: FileHandle, sizeBytes: number): AsyncIterable<Buffer> {
+  return file.createReadStream({ highWaterMark: chunkBytes, start: 0, end: sizeBytes - 1, autoClose: false });
 }
 
 /** `checksum` tells readings of one file apart, much faster than a digest. */
@@ -103,28 +112,28 @@ async function digestsOf(
 ): Promise<{ readonly checksum: number; readonly sha256: string }> {
   const hash = createHash("sha256");
   let checksum = 0;
-  for await (const piece of piecesOf(file, sizeBytes)) {
+  for await (const chunk of readChunks(file, sizeBytes)) {
     signal.throwIfAborted();
-    hash.update(piece);
-    checksum = crc32(piece, checksum);
+    hash.update(chunk);
+    checksum = crc32(chunk, checksum);
   }
   return { checksum, sha256: hash.digest("hex") };
 }
 
-async function withFile<T>(path: string, act: (file: FileHandle) => Promise<T>): Promise<T> {
+async function withFile<T>(path: string, action: (file: FileHandle) => Promise<T>): Promise<T> {
   const file = await open(path);
   try {
-    return await act(file);
+    return await action(file);
   } finally {
     await file.close();
   }
 }
 
 /** The pieces of standard input, which may be a file (`< data.db`). @throws {CommandError} `conflict` at the end if it was changed meanwhile */
-export async function* steadyInput(stream: Readable, fd: number): AsyncGenerator<Uint8Array> {
-  const facts = fstatSync(fd, { bigint: true });
+export async function* stableInput(stream: Readable, fd: number): AsyncGenerator<Uint8Array> {
+  const stats = fstatSync(fd, { bigint: true });
   yield* stream as AsyncIterable<Uint8Array>;
-  if (facts.isFile() && !isUnchanged(facts, fstatSync(fd, { bigint: true }))) throw changedError("standard input");
+  if (stats.isFile() && !isUnchanged(stats, fstatSync(fd, { bigint: true }))) throw changedError("standard input");
 }
 
 function isQuiet({ mtimeMs }: BigIntStats): boolean {
@@ -132,13 +141,13 @@ function isQuiet({ mtimeMs }: BigIntStats): boolean {
 }
 
 /** Resolves when the last change is over, and a further one would get another time. */
-async function untilSettled({ mtimeMs }: BigIntStats, signal: AbortSignal): Promise<void> {
+async function waitUntilSettled({ mtimeMs }: BigIntStats, signal: AbortSignal): Promise<void> {
   const ageMs = Date.now() - Number(mtimeMs);
   if (ageMs >= 0 && ageMs < settledMs) await delay(settledMs - ageMs, undefined, { signal });
 }
 
-function isUnchanged(before: BigIntStats, now: BigIntStats): boolean {
-  return (["dev", "ino", "size", "mtimeNs"] as const).every((key) => before[key] === now[key]);
+function isUnchanged(before: BigIntStats, current: BigIntStats): boolean {
+  return (["dev", "ino", "size", "mtimeNs"] as const).every((key) => before[key] === current[key]);
 }
 
 function changedError(path: string): CommandError {

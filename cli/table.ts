@@ -1,4 +1,4 @@
-import { shown } from "./shown-text.ts";
+import { escapeControls } from "./shown-text.ts";
 
 export type TableRow = readonly (string | number)[];
 
@@ -8,14 +8,14 @@ const borders =
 /** The lines of a table without borders; the last column may have any width. */
 export async function tableLines(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
   const { default: Table } = await import("cli-table3");
-  const none = Object.fromEntries(borders.split(" ").map((place) => [place, ""]));
+  const none = Object.fromEntries(borders.split(" ").map((border) => [border, ""]));
   const table = new Table({
     head: [...head],
     chars: { ...none, middle: "  " },
     style: { "padding-left": 0, "padding-right": 0, head: [], border: [] },
     colAligns: head.map((_, column) => (rows.every((row) => isNumeric(row[column])) ? "right" : "left")),
   });
-  for (const row of rows) table.push(row.map((cell) => shown(String(cell), process.stdout)));
+  for (const row of rows) table.push(row.map((cell) => escapeControls(String(cell), process.stdout)));
   // Removes the library's own colour codes, which `printed` would show as text.
   return table.toString().replaceAll("\u001b[39m", "").replaceAll(/ +$/gm, "").split("\n");
 }

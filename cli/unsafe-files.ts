@@ -9,6 +9,6 @@ export function unsafeFileText(file: UnsafeFileJson, output: Output): string {
   const { state, size, replicas, client, blob, unfinished } = file;
   const { name = `${client} ${blob}${unfinished ? ` (${texts.unfinishedUpload})` : ""}` } = file;
   const text = texts.fileStates[state];
-  const shown = state === "safe" ? text : output.styled(state === "lost" ? "red" : "yellow", text);
-  return `${shown}  ${presentReplicas(file)}/${replicas}  ${sizeText(size, texts.locale)}  ${name}`;
+  const styledState = state === "safe" ? text : output.styled(state === "lost" ? "red" : "yellow", text);
+  return `${styledState}  ${presentReplicas(file)}/${replicas}  ${sizeText(size, texts.locale)}  ${name}`;
 }

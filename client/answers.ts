@@ -1,9 +1,9 @@
-import type { OpenAnswer } from "./connection.ts";
-import { unexpectedAnswer } from "./errors.ts";
+import type { OpenResponse } from "./connection.ts";
+import { unexpectedResponse } from "./errors.ts";
 import type { AllRules, FolderRulesJson, RulesPlanJson } from "./folder-rules.ts";
 import type { FolderReverted, Purged, VersionPage } from "./former-versions.ts";
 import type { PublicFolderJson, PublicFolders } from "./public-folders.ts";
-import { readDigestField } from "./sha256.ts";
+import { parseDigestHeader } from "./sha256.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type {
   ClientAccount,
@@ -35,11 +35,11 @@ export type Shape<T> = { readonly [Member in keyof T]?: "string" | "number" | "l
 export const account: Shape<ClientAccount> = { clientId: "string" };
 export const clientRemoval: Shape<ClientRemoval> = { clientId: "string", files: "number" };
 export const clientKeys: Shape<ClientKeys> = { keys: "list" };
-export const madeKey: Shape<MadeKey> = { keyId: "string", secret: "string" };
+export const createdKey: Shape<MadeKey> = { keyId: "string", secret: "string" };
 export const clientPage: Shape<ClientPage> = { clients: "list" };
 export const clusterStatus: Shape<ClusterStatusJson> = { nodes: "list" };
 export const editPlan: Shape<EditPlanJson> = { copyTo: "list", freeOn: "list" };
-export const groupLevel: Shape<GroupLevel> = { level: "number" };
+export const clusterLevel: Shape<GroupLevel> = { level: "number" };
 export const leadership: Shape<Leadership> = { term: "number" };
 export const membership: Shape<NodeMembershipJson> = { id: "string", membership: "string" };
 export const newSecret: Shape<RegisteredClient & RotatedSecret> = { clientId: "string", secret: "string" };
@@ -69,7 +69,7 @@ export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
 }
 
 /** Whether an answer without a body has the header fields that nodes give each of theirs. */
-export function isSigned({ headers }: Response): boolean {
+export function hasNodeHeaders({ headers }: Response): boolean {
   return (
     headers.has("x-request-id") &&
     headers.get("referrer-policy")?.includes("no-referrer") === true &&
@@ -78,18 +78,18 @@ export function isSigned({ headers }: Response): boolean {
 }
 
 /** Checks an answer with bytes of a file, or that these are unchanged. @throws {DepositoProblem} `unexpected-answer` */
-export function requireFile({ answer, endpoint }: OpenAnswer): void {
-  const { status, headers } = answer;
+export function requireFile({ response, endpoint }: OpenResponse): void {
+  const { status, headers } = response;
   const field = (name: string) => headers.get(name) ?? "";
   const isFile =
     status === 304
       ? /^(W\/)?"[0-9a-f]{64}/.test(field("etag"))
-      : /^\d+$/.test(field("deposito-version")) && readDigestField(field("repr-digest")) !== undefined;
-  if (!isFile) throw unexpectedAnswer(answer, endpoint, "and no file");
+      : /^\d+$/.test(field("deposito-version")) && parseDigestHeader(field("repr-digest")) !== undefined;
+  if (!isFile) throw unexpectedResponse(response, endpoint, "and no file");
 }
 
 /** The state of an upload in parts. */
-export interface Standing {
+export interface UploadStatus {
   readonly offset: number;
   /** Set once the file is deposited. */
   readonly outcome: string | null;
@@ -98,11 +98,11 @@ export interface Standing {
 }
 
 /** @throws {DepositoProblem} `unexpected-answer` */
-export function readStanding({ answer, endpoint }: OpenAnswer): Standing {
-  const { headers } = answer;
+export function readUploadStatus({ response, endpoint }: OpenResponse): UploadStatus {
+  const { headers } = response;
   const [offset, outcome, etag] = ["upload-offset", "deposito-outcome", "etag"].map((name) => headers.get(name));
   if (!headers.has("tus-resumable") || !/^\d+$/.test(offset ?? ""))
-    throw unexpectedAnswer(answer, endpoint, "and not how far the upload is");
+    throw unexpectedResponse(response, endpoint, "and not how far the upload is");
   return {
     offset: Number(offset),
     outcome: outcome ?? null,
@@ -112,8 +112,8 @@ export function readStanding({ answer, endpoint }: OpenAnswer): Standing {
 }
 
 /** The path of an upload that was begun. @throws {DepositoProblem} `unexpected-answer` */
-export function readUpload({ answer, endpoint }: OpenAnswer): string {
-  const [path] = /\/v1\/uploads\/[^/?#]+$/.exec(answer.headers.get("location") ?? "") ?? [];
-  if (answer.status !== 201 || path === undefined) throw unexpectedAnswer(answer, endpoint, "and no upload");
+export function readUploadPath({ response, endpoint }: OpenResponse): string {
+  const [path] = /\/v1\/uploads\/[^/?#]+$/.exec(response.headers.get("location") ?? "") ?? [];
+  if (response.status !== 201 || path === undefined) throw unexpectedResponse(response, endpoint, "and no upload");
   return path;
 }

@@ -1,5 +1,5 @@
-import type { Abortable, Connection, OpenAnswer } from "./connection.ts";
-import { unexpectedAnswer } from "./errors.ts";
+import type { Abortable, Connection, OpenResponse } from "./connection.ts";
+import { unexpectedResponse } from "./errors.ts";
 
 /** All files whose names begin with `prefix`, or those of these names: 10,000 at most. */
 export type ArchiveOptions = Abortable & {
@@ -13,24 +13,27 @@ export type ArchiveOptions = Abortable & {
 /** An archive, as it comes. After a break it begins anew, so the stream fails then. */
 export async function openArchive(
   connection: Connection,
-  { format, signal, ...what }: ArchiveOptions,
+  { format, signal, ...selection }: ArchiveOptions,
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
-  const query = new URLSearchParams({ format, ...("prefix" in what ? { prefix: what.prefix } : {}) }).toString();
-  const ask =
-    "prefix" in what
+  const query = new URLSearchParams({
+    format,
+    ...("prefix" in selection ? { prefix: selection.prefix } : {}),
+  }).toString();
+  const request =
+    "prefix" in selection
       ? { method: "GET", path: `/v1/archive?${query}` }
-      : { method: "POST", path: `/v1/archive/selection?${query}`, json: what };
-  const { answer, onMoved } = await connection.open({ ...ask, signal }, requireArchive);
-  const moved = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-    transform: (piece, controller) => {
-      onMoved();
-      controller.enqueue(piece);
+      : { method: "POST", path: `/v1/archive/selection?${query}`, json: selection };
+  const { response, onActivity } = await connection.open({ ...request, signal }, requireArchive);
+  const tracked = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
+    transform: (chunk, controller) => {
+      onActivity();
+      controller.enqueue(chunk);
     },
   });
-  return (answer.body ?? new Blob([]).stream()).pipeThrough(moved);
+  return (response.body ?? new Blob([]).stream()).pipeThrough(tracked);
 }
 
-function requireArchive({ answer, endpoint }: OpenAnswer): void {
-  if (!/^application\/(?:zip|x-tar)$/.test(answer.headers.get("content-type") ?? ""))
-    throw unexpectedAnswer(answer, endpoint, "and no archive");
+function requireArchive({ response, endpoint }: OpenResponse): void {
+  if (!/^application\/(?:zip|x-tar)$/.test(response.headers.get("content-type") ?? ""))
+    throw unexpectedResponse(response, endpoint, "and no archive");
 }

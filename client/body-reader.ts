@@ -1,15 +1,15 @@
-import type { Silence } from "./silence.ts";
+import type { IdleTimer } from "./silence.ts";
 
 /** Reads the body of an answer in pieces, and gives up when nothing arrives for too long. */
 export class BodyReader {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>> | undefined;
-  readonly #listen: () => Silence;
+  readonly #startIdleTimer: () => IdleTimer;
   readonly #signal: AbortSignal | undefined;
   readonly #abort = () => this.cancel();
 
-  constructor(answer: Response, listen: () => Silence, signal: AbortSignal | undefined) {
-    this.#reader = answer.body?.getReader();
-    this.#listen = listen;
+  constructor(response: Response, startIdleTimer: () => IdleTimer, signal: AbortSignal | undefined) {
+    this.#reader = response.body?.getReader();
+    this.#startIdleTimer = startIdleTimer;
     this.#signal = signal;
     if (signal?.aborted === true) this.cancel();
     else signal?.addEventListener("abort", this.#abort);
@@ -20,15 +20,15 @@ export class BodyReader {
    * @throws when the connection breaks or falls silent; the signal's reason.
    */
   async next(): Promise<Uint8Array<ArrayBuffer> | undefined> {
-    const silence = this.#listen();
-    silence.signal.addEventListener("abort", () => this.cancel()); // ends the read below
+    const idleTimer = this.#startIdleTimer();
+    idleTimer.signal.addEventListener("abort", () => this.cancel()); // ends the read below
     try {
-      const piece = await this.#reader?.read();
+      const chunk = await this.#reader?.read();
       this.#signal?.throwIfAborted();
-      silence.signal.throwIfAborted();
-      return piece?.value;
+      idleTimer.signal.throwIfAborted();
+      return chunk?.value;
     } finally {
-      silence.end();
+      idleTimer.stop();
     }
   }
 

@@ -1,9 +1,9 @@
 import { hasShape, type Shape } from "./answers.ts";
 import { BodyReader } from "./body-reader.ts";
-import type { Connection, OpenAnswer } from "./connection.ts";
-import { NodesUnreachable, unexpectedAnswer } from "./errors.ts";
-import { pause } from "./pause.ts";
-import { Silence } from "./silence.ts";
+import type { Connection, OpenResponse } from "./connection.ts";
+import { NodesUnreachable, unexpectedResponse } from "./errors.ts";
+import { sleep } from "./pause.ts";
+import { IdleTimer } from "./silence.ts";
 import type {
   EmptyingJson,
   FileProgress,
@@ -29,53 +29,53 @@ export type ClusterEvent =
   | ({ readonly type: "emptying" } & EmptyingJson);
 
 /** Nodes send something every 15 s at least. */
-const silenceMs = 40_000;
+const idleTimeoutMs = 40_000;
 /** After a stream that ended sooner, the next one is delayed. */
-const briefMs = 1000;
+const reconnectDelayMs = 1000;
 
 /** Follows one node after the other, until the signal aborts or the caller stops iterating. */
 export async function* followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent> {
-  const isOver = () => signal?.aborted === true;
+  const isAborted = () => signal?.aborted === true;
   let wasConnected = false;
-  while (!isOver()) {
+  while (!isAborted()) {
     try {
-      const ask = { method: "GET", path: "/v1/cluster/events", signal };
-      const { answer, endpoint } = await connection.open(ask, requireEvents);
+      const request = { method: "GET", path: "/v1/cluster/events", signal };
+      const { response, endpoint } = await connection.open(request, requireEvents);
       const openedAtMs = performance.now();
       wasConnected = true;
-      const body = new BodyReader(answer, () => new Silence({ limitMs: silenceMs }), signal);
+      const body = new BodyReader(response, () => new IdleTimer({ limitMs: idleTimeoutMs }), signal);
       try {
         yield { type: "connected", endpoint };
-        yield* eventsOf(body);
+        yield* readEvents(body);
       } finally {
         body.cancel(); // also where no more than the first event is wanted
       }
-      connection.leave(endpoint);
-      if (isOver()) return;
+      connection.switchFrom(endpoint);
+      if (isAborted()) return;
       yield { type: "disconnected", endpoint };
-      if (performance.now() - openedAtMs < briefMs) await pause(briefMs, signal);
+      if (performance.now() - openedAtMs < reconnectDelayMs) await sleep(reconnectDelayMs, signal);
     } catch (error) {
-      if (isOver()) return;
+      if (isAborted()) return;
       // Once connected, it goes on until the cluster is back.
       if (!wasConnected || !(error instanceof NodesUnreachable)) throw error;
     }
   }
 }
 
-function requireEvents({ answer, endpoint }: OpenAnswer): void {
-  if (answer.headers.get("content-type")?.startsWith("text/event-stream") !== true)
-    throw unexpectedAnswer(answer, endpoint, "and no events");
+function requireEvents({ response, endpoint }: OpenResponse): void {
+  if (response.headers.get("content-type")?.startsWith("text/event-stream") !== true)
+    throw unexpectedResponse(response, endpoint, "and no events");
 }
 
 /** The events until the connection ends or breaks. */
-async function* eventsOf(body: BodyReader): AsyncGenerator<ClusterEvent> {
+async function* readEvents(body: BodyReader): AsyncGenerator<ClusterEvent> {
   const parser = new EventStreamParser();
   const decoder = new TextDecoder();
   for (;;) {
-    const piece = await body.next().catch(() => undefined); // broken or silent: another node is asked
-    if (piece === undefined) return;
-    for (const sent of parser.push(decoder.decode(piece, { stream: true }))) {
-      const event = eventOf(sent);
+    const chunk = await body.next().catch(() => undefined); // broken or silent: another node is asked
+    if (chunk === undefined) return;
+    for (const sent of parser.push(decoder.decode(chunk, { stream: true }))) {
+      const event = parseEvent(sent);
       if (event !== undefined) yield event;
     }
   }
@@ -91,7 +91,7 @@ const shapes: { readonly [Type in ClusterEvent["type"]]?: Shape<Extract<ClusterE
 };
 
 /** Undefined for what only newer nodes send, or none. */
-function eventOf({ event, data }: SentEvent): ClusterEvent | undefined {
+function parseEvent({ event, data }: ServerSentEvent): ClusterEvent | undefined {
   const [, shape] = Object.entries(shapes).find(([type]) => type === event) ?? [];
   if (shape === undefined) return undefined;
   try {
@@ -103,7 +103,7 @@ function eventOf({ event, data }: SentEvent): ClusterEvent | undefined {
 }
 
 /** One event of a `text/event-stream` (WHATWG HTML §9.2), as far as nodes use it. */
-export interface SentEvent {
+export interface ServerSentEvent {
   readonly event: string;
   readonly data: string;
 }
@@ -113,15 +113,15 @@ export class EventStreamParser {
   #rest = "";
 
   /** Answers the events that are complete with this piece. */
-  push(piece: string): SentEvent[] {
-    const blocks = (this.#rest + piece).split("\n\n");
+  push(chunk: string): ServerSentEvent[] {
+    const blocks = (this.#rest + chunk).split("\n\n");
     this.#rest = blocks.pop() ?? "";
     return blocks.map(readBlock).filter((event) => event !== undefined);
   }
 }
 
 /** Undefined for a block without data, such as a comment that keeps the connection alive. */
-function readBlock(block: string): SentEvent | undefined {
+function readBlock(block: string): ServerSentEvent | undefined {
   const fields = new Map(
     block.split("\n").map((line): [string, string] => {
       const colon = line.indexOf(":");

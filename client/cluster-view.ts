@@ -14,24 +14,24 @@ export class ClusterView {
 
   /** The state of the nodes, and how many replicas are wanted, present and missing. */
   cluster(options: Abortable = {}): Promise<ClusterStatusJson> {
-    return this.connection.askJson({ method: "GET", path: "/v1/cluster", ...options }, clusterStatus);
+    return this.connection.requestJson({ method: "GET", path: "/v1/cluster", ...options }, clusterStatus);
   }
 
   /** The recent rate and delay of answers over all nodes; with `after` (`at` of a sample) only later samples. */
   traffic({ after, signal }: Abortable & { readonly after?: string | undefined } = {}): Promise<ClusterTrafficJson> {
     const query = after === undefined ? "" : `?after=${encodeURIComponent(after)}`;
-    return this.connection.askJson({ method: "GET", path: `/v1/cluster/traffic${query}`, signal }, traffic);
+    return this.connection.requestJson({ method: "GET", path: `/v1/cluster/traffic${query}`, signal }, traffic);
   }
 
   /** Files that are lost, out of reach, at risk or short of replicas: a client's own; for operators those of all clients, without their names. */
   unsafeFiles(options: UnsafeFilesOptions = {}): AsyncGenerator<UnsafeFileJson> {
-    return filesOfPages(this.connection, "/v1/cluster/unsafe-files", options);
+    return paginateFiles(this.connection, "/v1/cluster/unsafe-files", options);
   }
 
   /** Which files would be out of reach, at risk or lost if these nodes were switched off: a client's own; for operators the number of all. */
   whatIf(nodes: readonly string[], options: Abortable = {}): Promise<WhatIfJson> {
     const path = `/v1/cluster/what-if?nodes=${encodeURIComponent(nodes.join(","))}`;
-    return this.connection.askJson({ method: "GET", path, ...options }, whatIf);
+    return this.connection.requestJson({ method: "GET", path, ...options }, whatIf);
   }
 
   /**
@@ -49,7 +49,7 @@ export interface UnsafeFilesOptions extends Abortable {
 }
 
 /** The files of all pages at `path`. */
-export async function* filesOfPages(
+export async function* paginateFiles(
   connection: Connection,
   path: string,
   { state, signal }: UnsafeFilesOptions,
@@ -57,8 +57,8 @@ export async function* filesOfPages(
   let after: string | null = "";
   while (after !== null) {
     const query = new URLSearchParams({ limit: "1000", ...(state && { state }), ...(after === "" ? {} : { after }) });
-    const ask = { method: "GET", path: `${path}?${query.toString()}`, signal };
-    const page: UnsafeFilePage = await connection.askJson(ask, unsafeFilePage);
+    const request = { method: "GET", path: `${path}?${query.toString()}`, signal };
+    const page: UnsafeFilePage = await connection.requestJson(request, unsafeFilePage);
     yield* page.files;
     after = page.next;
   }

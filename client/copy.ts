@@ -1,11 +1,11 @@
 import { deposited } from "./answers.ts";
 import type { Connection } from "./connection.ts";
-import { type FileTerms, termsOf } from "./file-terms.ts";
+import { type FileMetadata, pickMetadata } from "./file-terms.ts";
 import { encodeName } from "./names.ts";
 import type { CopyRequest, DepositAnswerJson } from "./wire.ts";
 
 /** What is left out is as the source has it. */
-export interface CopyOptions extends FileTerms {
+export interface CopyOptions extends FileMetadata {
   /** Only if the source still has this entity tag. */
   readonly ifMatch?: string | undefined;
   /** False: refused where a file of the new name is there. */
@@ -23,8 +23,8 @@ export function copyFile(
   options: CopyOptions,
 ): Promise<DepositAnswerJson> {
   const { ifMatch: fromIfMatch, overwrite, replaces, signal } = options;
-  const json: CopyRequest = { ...termsOf(options), from, fromIfMatch };
+  const json: CopyRequest = { ...pickMetadata(options), from, fromIfMatch };
   const headers = { "if-match": replaces, "if-none-match": overwrite === false ? "*" : undefined };
   const path = `/v1/copies/${encodeName(name)}`;
-  return connection.askJson({ method: "POST", path, headers, json, isChange: true, signal }, deposited);
+  return connection.requestJson({ method: "POST", path, headers, json, isChange: true, signal }, deposited);
 }

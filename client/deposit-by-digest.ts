@@ -1,11 +1,11 @@
 import type { Connection } from "./connection.ts";
-import { type FileTerms, termsOf } from "./file-terms.ts";
+import { type FileMetadata, pickMetadata } from "./file-terms.ts";
 import { changeFiles } from "./many/change-many.ts";
-import { Gathered } from "./many/gathered.ts";
+import { CallBatcher } from "./many/gathered.ts";
 import type { DepositAnswerJson } from "./wire.ts";
 
 /** A deposit of bytes that the file of this name may have already. */
-export interface DigestDeposit extends FileTerms {
+export interface DigestDeposit extends FileMetadata {
   readonly name: string;
   readonly sha256: string;
   readonly size: number;
@@ -15,16 +15,16 @@ export interface DigestDeposit extends FileTerms {
 export type DepositByDigest = (file: DigestDeposit) => Promise<DepositAnswerJson | undefined>;
 
 /** Deposits files without sending their bytes. Calls that are made at the same time share a request. */
-export function depositsByDigest(connection: Connection, signal: AbortSignal | undefined): DepositByDigest {
-  const batches = new Gathered((files: readonly DigestDeposit[]) => {
-    const changes = files.map(({ name, sha256, size, ...terms }) => ({
+export function createDigestDepositor(connection: Connection, signal: AbortSignal | undefined): DepositByDigest {
+  const batches = new CallBatcher((files: readonly DigestDeposit[]) => {
+    const changes = files.map(({ name, sha256, size, ...metadata }) => ({
       name,
-      deposit: { ...termsOf(terms), sha256, size },
+      deposit: { ...pickMetadata(metadata), sha256, size },
     }));
     return changeFiles(connection, changes, signal);
   }, jsonBytesOf);
   return async (file) => {
-    const result = await batches.ask(file, signal);
+    const result = await batches.submit(file, signal);
     return "sha256" in result ? (result as DepositAnswerJson) : undefined;
   };
 }

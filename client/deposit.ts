@@ -1,12 +1,12 @@
 import { deposited } from "./answers.ts";
-import type { Ask, Connection } from "./connection.ts";
-import { type FileTerms, termHeaders } from "./file-terms.ts";
+import type { Connection, RequestOptions } from "./connection.ts";
+import { type FileMetadata, metadataHeaders } from "./file-terms.ts";
 import { encodeName } from "./names.ts";
-import type { Progress, SentSource } from "./sent-source.ts";
-import { digestField } from "./sha256.ts";
+import type { Progress, UploadSource } from "./sent-source.ts";
+import { digestHeader } from "./sha256.ts";
 import type { DepositAnswerJson } from "./wire.ts";
 
-export interface PutOptions extends FileTerms {
+export interface PutOptions extends FileMetadata {
   /** The replica count; if left out, that of the file, or the cluster's default for a new one. */
   readonly replicas?: number | undefined;
   readonly contentType?: string | undefined;
@@ -54,35 +54,35 @@ export interface PausedUpload {
   readonly begun?: { readonly count: number; readonly sha256: string };
 }
 
-/** Deposits a source with one request, repeated from the first byte when it breaks. @throws {DigestMismatch} and what `Connection.ask` does. */
-export async function depositWhole(
+/** Deposits a source with one request, repeated from the first byte when it breaks. @throws {DigestMismatch} and what `Connection.request` does. */
+export async function depositInOneRequest(
   connection: Connection,
   name: string,
-  source: SentSource,
+  source: UploadSource,
   options: PutOptions,
 ): Promise<DepositAnswerJson> {
   const { ifMatch, ifNoneMatch, waitSeconds } = options;
   const signal = source.signalWith(options.signal);
   const sha256 = await source.declareSha256(signal);
-  const ask: Ask = {
+  const request: RequestOptions = {
     method: "PUT",
     path: `/v1/files/${encodeName(name)}`,
     headers: {
       "content-length": source.sizeBytes,
-      ...termHeaders(options),
+      ...metadataHeaders(options),
       "if-match": ifMatch,
       "if-none-match": ifNoneMatch,
-      "repr-digest": sha256 && digestField(sha256),
+      "repr-digest": sha256 && digestHeader(sha256),
     },
     body: (onMoved) => source.body(0, onMoved),
     waitSeconds,
     signal,
     isChange: true,
-    mayRepeat: () => source.isWhole,
+    mayRetry: () => source.canRestart,
   };
-  const answer = await connection.askJson(ask, deposited);
-  source.confirm(answer.sha256);
-  return answer;
+  const response = await connection.requestJson(request, deposited);
+  source.verifyDigest(response.sha256);
+  return response;
 }
 
 export function recordPath(name: string): string {

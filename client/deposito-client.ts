@@ -1,8 +1,8 @@
 import {
   account,
   clientKeys,
+  createdKey,
   editPlan,
-  madeKey,
   newSecret,
   publicFolder,
   publicFolders,
@@ -15,35 +15,35 @@ import { type ArchiveOptions, openArchive } from "./archive.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection.ts";
 import { type CopyOptions, copyFile } from "./copy.ts";
-import { depositWhole, type PutOptions, recordPath } from "./deposit.ts";
-import { DepositInParts } from "./deposit-in-parts.ts";
+import { depositInOneRequest, type PutOptions, recordPath } from "./deposit.ts";
+import { ResumableUpload } from "./deposit-in-parts.ts";
 import { DepositoProblem } from "./errors.ts";
-import { basic, bearer, rangeField } from "./header-fields.ts";
-import { type CommonPrefix, inOrder } from "./listing.ts";
+import { basic, bearer, rangeHeader } from "./header-fields.ts";
+import { type CommonPrefix, sortedEntries } from "./listing.ts";
 import type { FileToPut } from "./many/archive-of.ts";
 import {
+  BatchChanges,
   type EditOptions,
   type EditResult,
   type FileToEdit,
   type FileToRemove,
-  ManyChanges,
   type MoveOptions,
   type RemovalResult,
 } from "./many/change-many.ts";
 import { type FileToGet, type GetResult, getMany } from "./many/get-many.ts";
 import type { Many } from "./many/in-groups.ts";
-import { ManyPuts, type PutManyOptions, type PutResult } from "./many/put-many.ts";
+import { BatchPuts, type PutManyOptions, type PutResult } from "./many/put-many.ts";
 import { Together } from "./many/together.ts";
 import { encodeName } from "./names.ts";
-import { withState } from "./older-records.ts";
+import { withHealth } from "./older-records.ts";
 import type { PublicFolderJson, Publishing } from "./public-folders.ts";
 import { filePath, type GetOptions, Retrieval } from "./retrieval.ts";
 import { Rules } from "./rules.ts";
 import { runtimeModule } from "./runtime.ts";
-import { SentSource } from "./sent-source.ts";
+import { UploadSource } from "./sent-source.ts";
 import { shareLink } from "./share-link.ts";
 import type { Source } from "./source.ts";
-import { sumOf, type Usage } from "./usage.ts";
+import { sumUsagePages, type Usage } from "./usage.ts";
 import { Versions } from "./versions.ts";
 import type {
   ClientAccount,
@@ -84,13 +84,13 @@ export interface PageOptions {
 }
 
 /** Keeps proxies from compressing files, whose size, tag and digest are those of the plain bytes. */
-const uncoded = { "accept-encoding": "identity" };
+const identityEncoding = { "accept-encoding": "identity" };
 
 /** Browsers send a body before they hear that it is refused. */
-const asksFirst = runtimeModule("node:http") !== undefined;
+const supportsExpectContinue = runtimeModule("node:http") !== undefined;
 
 /** From this size on, a source that can be opened again is sent in parts. */
-const largeBytes = 64 * 1024 * 1024;
+const resumableThresholdBytes = 64 * 1024 * 1024;
 
 /**
  * A client of a cluster. What fails on one node is repeated on the next, as long as that is safe: each call either
@@ -113,12 +113,12 @@ export class DepositoClient extends ClusterView {
   static register(options: RegisterOptions): Promise<RegisteredClient> {
     const { label, adminToken } = options;
     const connection = new Connection(options, adminToken === undefined ? undefined : bearer(adminToken));
-    return connection.askJson({ method: "POST", path: "/v1/clients", json: { label }, isChange: true }, newSecret);
+    return connection.requestJson({ method: "POST", path: "/v1/clients", json: { label }, isChange: true }, newSecret);
   }
 
   /** The number and size of this client's files. */
   account(options: Abortable = {}): Promise<ClientAccount> {
-    return this.connection.askJson({ method: "GET", path: "/v1/clients/me", ...options }, account);
+    return this.connection.requestJson({ method: "GET", path: "/v1/clients/me", ...options }, account);
   }
 
   /**
@@ -127,45 +127,48 @@ export class DepositoClient extends ClusterView {
    */
   rotateSecret({ key }: { readonly key?: string | undefined } = {}): Promise<RotatedSecret> {
     const headers = key === undefined ? {} : { "idempotency-key": `"${key}"` };
-    const ask = { method: "POST", path: "/v1/clients/me/secret", headers, isChange: true };
-    return this.connection.askJson(ask, newSecret);
+    const request = { method: "POST", path: "/v1/clients/me/secret", headers, isChange: true };
+    return this.connection.requestJson(request, newSecret);
   }
 
   /** The further keys of this client, the oldest first; a key that manages none sees itself alone. */
   async keys(options: Abortable = {}): Promise<readonly ClientKey[]> {
-    return (await this.connection.askJson({ method: "GET", path: "/v1/keys", ...options }, clientKeys)).keys;
+    return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, clientKeys)).keys;
   }
 
   /** Makes a key for some files, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not shown again. */
   addKey(key: NewKey, options: Abortable = {}): Promise<MadeKey> {
-    return this.connection.askJson(
+    return this.connection.requestJson(
       { method: "POST", path: "/v1/keys", json: key, isChange: true, ...options },
-      madeKey,
+      createdKey,
     );
   }
 
   /** The folders that everyone may read, in the order of their names. */
   async publicFolders(options: Abortable = {}): Promise<readonly PublicFolderJson[]> {
-    const ask = { method: "GET", path: "/v1/public-folders", ...options };
-    return (await this.connection.askJson(ask, publicFolders)).folders;
+    const request = { method: "GET", path: "/v1/public-folders", ...options };
+    return (await this.connection.requestJson(request, publicFolders)).folders;
   }
 
   /** Lets everyone read the files of a folder, `photos/`, without credentials. Needs a node that speaks S3. */
-  publish(folder: string, terms: Publishing = {}, options: Abortable = {}): Promise<PublicFolderJson> {
+  publish(folder: string, settings: Publishing = {}, options: Abortable = {}): Promise<PublicFolderJson> {
     const path = `/v1/public-folders/${encodeName(folder)}`;
-    return this.connection.askJson({ method: "PUT", path, json: terms, isChange: true, ...options }, publicFolder);
+    return this.connection.requestJson(
+      { method: "PUT", path, json: settings, isChange: true, ...options },
+      publicFolder,
+    );
   }
 
   /** Shows a folder to nobody else any more. */
   unpublish(folder: string, options: Abortable = {}): Promise<void> {
     const path = `/v1/public-folders/${encodeName(folder)}`;
-    return this.connection.askNothing({ method: "DELETE", path, isChange: true, ...options });
+    return this.connection.requestNoContent({ method: "DELETE", path, isChange: true, ...options });
   }
 
   /** Removes a key; what it has under way is cut off. */
   removeKey(keyId: string, options: Abortable = {}): Promise<void> {
     const path = `/v1/keys/${encodeURIComponent(keyId)}`;
-    return this.connection.askNothing({ method: "DELETE", path, isChange: true, ...options });
+    return this.connection.requestNoContent({ method: "DELETE", path, isChange: true, ...options });
   }
 
   /**
@@ -175,19 +178,19 @@ export class DepositoClient extends ClusterView {
    * @throws {DigestMismatch} the bytes were damaged on their way.
    */
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
-    const sent = new SentSource(name, source, options);
+    const sent = new UploadSource(name, source, options);
     const sizeBytes = sent.isRepeatable ? sent.sizeBytes : undefined;
-    if (!(options.inParts ?? (sizeBytes ?? 0) >= largeBytes))
-      return withState(await depositWhole(this.connection, name, sent, options));
+    if (!(options.inParts ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
+      return withHealth(await depositInOneRequest(this.connection, name, sent, options));
     if (sizeBytes === undefined)
       throw new TypeError("inParts: needs a source that can be opened again, a function or a Blob, and its size");
     try {
-      return withState(await new DepositInParts(this.connection, name, sent, sizeBytes, options).run());
+      return withHealth(await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run());
     } catch (error) {
-      const isTooMuch = error instanceof DepositoProblem && error.slug === "not-enough-space";
-      if (!isTooMuch || options.inParts !== undefined || !asksFirst) throw error;
+      const isOutOfSpace = error instanceof DepositoProblem && error.slug === "not-enough-space";
+      if (!isOutOfSpace || options.inParts !== undefined || !supportsExpectContinue) throw error;
       // The node that keeps the parts may have room for the file, and not for both.
-      return withState(await depositWhole(this.connection, name, sent, options));
+      return withHealth(await depositInOneRequest(this.connection, name, sent, options));
     }
   }
 
@@ -199,13 +202,13 @@ export class DepositoClient extends ClusterView {
   get(name: string, options: GetOptions & { readonly ifNoneMatch: string }): Promise<Retrieval | undefined>;
   async get(name: string, options: GetOptions & { readonly ifNoneMatch?: string } = {}) {
     const { range, ifNoneMatch, signal } = options;
-    const headers = { ...uncoded, range: range && rangeField(range), "if-none-match": ifNoneMatch };
+    const headers = { ...identityEncoding, range: range && rangeHeader(range), "if-none-match": ifNoneMatch };
     const path = filePath(name, options);
     const first = await this.connection.open({ method: "GET", path, headers, signal }, requireFile);
-    const { status, headers: answered, body } = first.answer;
+    const { status, headers: responseHeaders, body } = first.response;
     if (status === 304) return undefined;
     const retrieval = () => new Retrieval(this.connection, name, first, options);
-    if (range !== undefined || (answered.has("content-length") && !answered.has("content-encoding")))
+    if (range !== undefined || (responseHeaders.has("content-length") && !responseHeaders.has("content-encoding")))
       return retrieval();
     // A proxy has removed the size, or compressed the bytes. It does not change ranges, whose answers have the size.
     await body?.cancel();
@@ -218,13 +221,13 @@ export class DepositoClient extends ClusterView {
 
   /** The record of a file, with its replicas. */
   async stat(name: string, options: Abortable = {}): Promise<FileRecordJson> {
-    return withState(await this.connection.askJson({ method: "GET", path: recordPath(name), ...options }, record));
+    return withHealth(await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, record));
   }
 
   /** The same after each node has read its replica to the end, so that damage is found. That takes long for large files. */
   verify(name: string, options: Abortable = {}): Promise<FileRecordJson> {
     const path = `${recordPath(name)}?verify=true`;
-    return this.connection.askJson({ method: "GET", path, ...options }, record);
+    return this.connection.requestJson({ method: "GET", path, ...options }, record);
   }
 
   /**
@@ -239,14 +242,14 @@ export class DepositoClient extends ClusterView {
       throw new TypeError("the node does not speak S3: its configuration gives it no address for that");
     const { clientId, secret } = this.#options;
     const now = new Date();
-    const endsAt = await this.#keyEndsAt(signal);
-    const leftSeconds =
+    const endsAt = await this.#keyExpiry(signal);
+    const remainingSeconds =
       endsAt === null ? seconds : Math.max(1, Math.floor((Date.parse(endsAt) - now.getTime()) / 1000));
-    return shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, leftSeconds), now });
+    return shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, remainingSeconds), now });
   }
 
   /** When the key that this client uses stops opening anything; null: never. */
-  async #keyEndsAt(signal: AbortSignal | undefined): Promise<string | null> {
+  async #keyExpiry(signal: AbortSignal | undefined): Promise<string | null> {
     try {
       const keys = await this.keys({ signal });
       return keys.find(({ keyId }) => keyId === this.#options.clientId)?.endsAt ?? null;
@@ -260,7 +263,7 @@ export class DepositoClient extends ClusterView {
   async remove(name: string, options: Abortable & { readonly ifMatch?: string | undefined } = {}): Promise<void> {
     const { ifMatch, signal } = options;
     const path = `/v1/files/${encodeName(name)}`;
-    await this.connection.askNothing({
+    await this.connection.requestNoContent({
       method: "DELETE",
       path,
       headers: { "if-match": ifMatch },
@@ -273,8 +276,8 @@ export class DepositoClient extends ClusterView {
   async edit(name: string, change: EditRequest, options: EditOptions = {}): Promise<FileRecordJson> {
     const { ifMatch, ...others } = options;
     const headers = { "if-match": ifMatch };
-    const ask = { method: "PATCH", path: recordPath(name), headers, json: change, isChange: true, ...others };
-    return withState(await this.connection.askJson(ask, record));
+    const request = { method: "PATCH", path: recordPath(name), headers, json: change, isChange: true, ...others };
+    return withHealth(await this.connection.requestJson(request, record));
   }
 
   /** Gives a file another name, in the place of one that is there. Its bytes are copied only if it is an S3 version. */
@@ -288,8 +291,8 @@ export class DepositoClient extends ClusterView {
    * each a record or what `put` would have thrown.
    */
   putMany(files: Many<FileToPut>, options: PutManyOptions = {}): AsyncGenerator<PutResult, void, undefined> {
-    const putOne = ({ name, source, ...own }: FileToPut) => this.put(name, source, own);
-    return new ManyPuts(this.connection, options, putOne).run(files);
+    const putOne = ({ name, source, ...fileOptions }: FileToPut) => this.put(name, source, fileOptions);
+    return new BatchPuts(this.connection, options, putOne).run(files);
   }
 
   /** Retrieves many small files with all their bytes, verified; records have what it takes. Large ones are for `get`. */
@@ -302,12 +305,12 @@ export class DepositoClient extends ClusterView {
 
   /** Removes many files. */
   removeMany(files: Many<FileToRemove>, { signal }: Abortable = {}): AsyncGenerator<RemovalResult, void, undefined> {
-    return ManyChanges.removals(this.connection, this, signal).run(files);
+    return BatchChanges.removals(this.connection, this, signal).run(files);
   }
 
   /** Edits or renames many files; `change` as `edit` takes it. */
   editMany(files: Many<FileToEdit>, { signal }: Abortable = {}): AsyncGenerator<EditResult, void, undefined> {
-    return ManyChanges.edits(this.connection, this, signal).run(files);
+    return BatchChanges.edits(this.connection, this, signal).run(files);
   }
 
   /** Many files as one archive: a stream that fails where it breaks off. */
@@ -325,28 +328,28 @@ export class DepositoClient extends ClusterView {
 
   /** Deposits a copy of a file, with all that is said of it; no bytes are sent. */
   async copy(name: string, newName: string, options: CopyOptions = {}): Promise<DepositAnswerJson> {
-    return withState(await copyFile(this.connection, name, newName, options));
+    return withHealth(await copyFile(this.connection, name, newName, options));
   }
 
   /** What a change of the replica count would copy and free, and on which nodes; changes nothing. */
   planEdit(name: string, change: EditRequest, options: Abortable = {}): Promise<EditPlanJson> {
     const path = `${recordPath(name)}?dryRun=true`;
-    return this.connection.askJson({ method: "PATCH", path, json: change, ...options }, editPlan);
+    return this.connection.requestJson({ method: "PATCH", path, json: change, ...options }, editPlan);
   }
 
   /** One page of records, in name order. */
   async page(options: PageOptions & Abortable = {}): Promise<RecordPage> {
     const { signal, ...query } = options;
-    const ask = { method: "GET", path: `/v1/records${queryOf(query)}`, signal };
-    const page = await this.connection.askJson(ask, recordPage);
-    return { ...page, records: page.records.map(withState) };
+    const request = { method: "GET", path: `/v1/records${queryOf(query)}`, signal };
+    const page = await this.connection.requestJson(request, recordPage);
+    return { ...page, records: page.records.map(withHealth) };
   }
 
   /** What the files under a prefix take; with a delimiter, that of each folder too. */
   async usage(options: Omit<PageOptions, "after" | "limit" | "search"> & Abortable = {}): Promise<Usage> {
     const { signal, ...query } = options;
-    return await sumOf((after) =>
-      this.connection.askJson(
+    return await sumUsagePages((after) =>
+      this.connection.requestJson(
         { method: "GET", path: `/v1/usage${queryOf({ ...query, after, limit: 1000 })}`, signal },
         usagePage,
       ),
@@ -360,7 +363,7 @@ export class DepositoClient extends ClusterView {
     let after: string | null | undefined = options.after;
     while (after !== null) {
       const page: RecordPage = await this.page({ ...options, after, limit: 1000 });
-      yield* inOrder(page);
+      yield* sortedEntries(page);
       after = page.next;
     }
   }

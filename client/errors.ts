@@ -1,7 +1,7 @@
 import type { ProblemDocument } from "./wire.ts";
 
 /** The facts of a refusal. */
-export interface ProblemFacts {
+export interface ProblemFields {
   readonly slug: string;
   readonly status: number;
   readonly title: string;
@@ -30,20 +30,20 @@ export class DepositoProblem extends Error {
   /** When the same request may succeed, if the node knows. */
   readonly retryAfterSeconds: number | undefined;
 
-  constructor(facts: ProblemFacts) {
-    super(`${facts.title}: ${facts.detail}`);
-    this.slug = facts.slug;
-    this.status = facts.status;
-    this.title = facts.title;
-    this.detail = facts.detail;
-    this.requestId = facts.requestId;
-    this.endpoint = facts.endpoint;
-    this.retryAfterSeconds = facts.retryAfterSeconds;
+  constructor(fields: ProblemFields) {
+    super(`${fields.title}: ${fields.detail}`);
+    this.slug = fields.slug;
+    this.status = fields.status;
+    this.title = fields.title;
+    this.detail = fields.detail;
+    this.requestId = fields.requestId;
+    this.endpoint = fields.endpoint;
+    this.retryAfterSeconds = fields.retryAfterSeconds;
   }
 }
 
 /** A browser hides the answers of a node that does not allow the page's origin. Another node may allow it. */
-export class HiddenAnswer extends DepositoProblem {}
+export class CorsRefusal extends DepositoProblem {}
 
 /** One request that got no answer. */
 export interface BrokenAttempt {
@@ -81,37 +81,45 @@ export class DigestMismatch extends Error {
 }
 
 /** The refusal in an answer. */
-export async function problemOf(answer: Response, endpoint: string): Promise<DepositoProblem> {
-  const text = await answer.text().catch(() => ""); // the connection broke after the status: that still says enough
-  const document = readDocument(answer, text);
-  if (document === undefined) return unexpectedAnswer(answer, endpoint, "and no problem document");
+export async function readProblem(response: Response, endpoint: string): Promise<DepositoProblem> {
+  const text = await response.text().catch(() => ""); // the connection broke after the status: that still says enough
+  const document = readDocument(response, text);
+  if (document === undefined) return unexpectedResponse(response, endpoint, "and no problem document");
   const { type, title, detail } = document;
-  return new DepositoProblem({ ...factsOf(answer, endpoint), slug: type.replace(ofNodes, ""), title, detail });
+  return new DepositoProblem({
+    ...problemFieldsOf(response, endpoint),
+    slug: type.replace(problemTypePrefix, ""),
+    title,
+    detail,
+  });
 }
 
-const unexpected = "unexpected-answer";
+const unexpectedSlug = "unexpected-answer";
 
 /** The error for an answer that no node sends, only a proxy or another server. Its slug is `unexpected-answer`. */
-export function unexpectedAnswer(answer: Response, endpoint: string, what: string): DepositoProblem {
-  const isRedirect = answer.type === "opaqueredirect" || (answer.status >= 300 && answer.status < 400);
-  const target = answer.headers.get("location") ?? "another address";
+export function unexpectedResponse(response: Response, endpoint: string, what: string): DepositoProblem {
+  const isRedirect = response.type === "opaqueredirect" || (response.status >= 300 && response.status < 400);
+  const target = response.headers.get("location") ?? "another address";
   return new DepositoProblem({
-    ...factsOf(answer, endpoint),
-    slug: unexpected,
+    ...problemFieldsOf(response, endpoint),
+    slug: unexpectedSlug,
     title: "The answer is not one of deposito",
-    detail: isRedirect ? `${endpoint} redirects to ${target}` : `${endpoint} answers ${answer.status}, ${what}`,
+    detail: isRedirect ? `${endpoint} redirects to ${target}` : `${endpoint} answers ${response.status}, ${what}`,
   });
 }
 
 /** Whether it is such an answer or a hidden one, which say nothing of what a node has done. */
 export function isUnexpected(error: Error): error is DepositoProblem {
-  return error instanceof HiddenAnswer || (error instanceof DepositoProblem && error.slug === unexpected);
+  return error instanceof CorsRefusal || (error instanceof DepositoProblem && error.slug === unexpectedSlug);
 }
 
 /** The beginning of a problem's type. */
-const ofNodes = /^\/problems\//;
+const problemTypePrefix = /^\/problems\//;
 
-function factsOf({ status, headers }: Response, endpoint: string): Omit<ProblemFacts, "slug" | "title" | "detail"> {
+function problemFieldsOf(
+  { status, headers }: Response,
+  endpoint: string,
+): Omit<ProblemFields, "slug" | "title" | "detail"> {
   const retryAfter = headers.get("retry-after") ?? "";
   return {
     status,
@@ -122,12 +130,12 @@ function factsOf({ status, headers }: Response, endpoint: string): Omit<ProblemF
   };
 }
 
-function readDocument(answer: Response, text: string): ProblemDocument | undefined {
-  if (answer.headers.get("content-type")?.startsWith("application/problem+json") !== true) return undefined;
+function readDocument(response: Response, text: string): ProblemDocument | undefined {
+  if (response.headers.get("content-type")?.startsWith("application/problem+json") !== true) return undefined;
   try {
     const document = JSON.parse(text) as Partial<ProblemDocument> | null;
     // Other programs answer with such documents, too.
-    return ofNodes.test(document?.type ?? "") ? (document as ProblemDocument) : undefined;
+    return problemTypePrefix.test(document?.type ?? "") ? (document as ProblemDocument) : undefined;
   } catch {
     return undefined; // cut off in the middle
   }

@@ -11,7 +11,8 @@ const unsentCodes = new Set([
 ]);
 
 /** Codes of Node for a server that cannot prove its name, or speaks no TLS: asking again changes nothing. */
-const unproven = /^(CERT_|ERR_TLS_CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|ERR_SSL_(WRONG_VERSION|PACKET_LENGTH))/;
+const tlsErrorCodes =
+  /^(CERT_|ERR_TLS_CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|ERR_SSL_(WRONG_VERSION|PACKET_LENGTH))/;
 
 /** A request that got no answer, or a broken one. */
 class NetworkError extends Error {
@@ -24,15 +25,15 @@ class NetworkError extends Error {
 }
 
 /** The cause of "fetch failed", or why the request was given up. */
-export function networkError(thrown: unknown, given?: AbortSignal): Error {
-  const error = given?.aborted === true ? (given.reason as unknown) : thrown;
+export function networkError(thrown: unknown, signal?: AbortSignal): Error {
+  const error = signal?.aborted === true ? (signal.reason as unknown) : thrown;
   const { cause } = error instanceof Error ? error : { cause: undefined };
   const { code, message, syscall } = { ...readError(error), ...readError(cause) };
   // A connection that was made ends with some of the same codes when the network goes away.
-  const wasMade = syscall === "read" || syscall === "write";
+  const wasConnected = syscall === "read" || syscall === "write";
   return new NetworkError(
     code ?? message ?? String(error),
-    (unsentCodes.has(code ?? "") && !wasMade) || unproven.test(code ?? ""),
+    (unsentCodes.has(code ?? "") && !wasConnected) || tlsErrorCodes.test(code ?? ""),
     error,
   );
 }
@@ -40,28 +41,28 @@ export function networkError(thrown: unknown, given?: AbortSignal): Error {
 function readError(error: unknown): { readonly code?: string; readonly message?: string; readonly syscall?: unknown } {
   if (!(error instanceof Error)) return {};
   const code = "code" in error && typeof error.code === "string" ? { code: error.code } : {};
-  const facts = "syscall" in error ? { ...code, syscall: error.syscall } : code;
-  return error.message === "" ? facts : { ...facts, message: error.message };
+  const fields = "syscall" in error ? { ...code, syscall: error.syscall } : code;
+  return error.message === "" ? fields : { ...fields, message: error.message };
 }
 
 /** Whether the requested change may have happened in spite of this error. */
-export function isLost(error: Error): boolean {
+export function isOutcomeUnknown(error: Error): boolean {
   if (isUnexpected(error)) return true;
   if (error instanceof DepositoProblem) return error.status >= 500 && error.slug !== "not-enough-nodes";
   return !(error instanceof NetworkError && error.isUnsent);
 }
 
 /** Whether it is about a server that did not prove to be the one that was meant. */
-export function isUnproven(error: Error): boolean {
-  return error instanceof NetworkError && unproven.test(error.message);
+export function isTlsError(error: Error): boolean {
+  return error instanceof NetworkError && tlsErrorCodes.test(error.message);
 }
 
 /** Whether every node, now and later, would answer the same request in the same way. */
-export function isFinal(error: Error): error is DepositoProblem {
-  return error instanceof DepositoProblem && !isUnexpected(error) && !mayPass(error);
+export function isPermanent(error: Error): error is DepositoProblem {
+  return error instanceof DepositoProblem && !isUnexpected(error) && !isTransient(error);
 }
 
 /** Whether the same server may answer otherwise later. */
-export function mayPass({ retryAfterSeconds, status }: DepositoProblem): boolean {
+export function isTransient({ retryAfterSeconds, status }: DepositoProblem): boolean {
   return retryAfterSeconds !== undefined || [408, 500, 502, 503, 504].includes(status);
 }

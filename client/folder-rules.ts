@@ -2,8 +2,8 @@ import { z } from "zod";
 
 /** The JSON of the rules that a client gives its folders. */
 
-const mostDays = 36_500;
-const days = z.number().min(0).max(mostDays);
+const maxDays = 36_500;
+const days = z.number().min(0).max(maxDays);
 const replicas = z.int().min(1);
 const folder = z.string().meta({
   description:
@@ -46,29 +46,29 @@ export const rulesEdit = z
   .meta({ id: "RulesEdit" });
 export type RulesEdit = z.infer<typeof rulesEdit>;
 
-const wholeNumber = z.int().min(0);
+const nonNegativeInt = z.int().min(0);
 
 /** The answer of `PATCH /v1/rules?dryRun=true`: what would come of it for the files that are there now. */
 export const rulesPlan = z
   .object({
-    files: wholeNumber.meta({ description: "In the folder" }),
-    deleted: z.object({ files: wholeNumber, bytes: wholeNumber }),
+    files: nonNegativeInt.meta({ description: "In the folder" }),
+    deleted: z.object({ files: nonNegativeInt, bytes: nonNegativeInt }),
     recounted: z
-      .object({ files: wholeNumber, bytesToCopy: wholeNumber, bytesToFree: wholeNumber })
+      .object({ files: nonNegativeInt, bytesToCopy: nonNegativeInt, bytesToFree: nonNegativeInt })
       .meta({ description: "Files that would get another replica count" }),
-    kept: wholeNumber.meta({
+    kept: nonNegativeInt.meta({
       description:
         "Files that would keep another count than that of the rules: it was asked for, or they are from before there were rules",
     }),
     versions: z
       .object({
-        deleted: wholeNumber.meta({ description: "Former versions that would be deleted permanently, at once" }),
-        bytes: wholeNumber.meta({ description: "Their size" }),
-        shortened: wholeNumber.meta({ description: "Other versions that would expire earlier than before" }),
+        deleted: nonNegativeInt.meta({ description: "Former versions that would be deleted permanently, at once" }),
+        bytes: nonNegativeInt.meta({ description: "Their size" }),
+        shortened: nonNegativeInt.meta({ description: "Other versions that would expire earlier than before" }),
       })
       .optional()
       .meta({ description: "Older nodes do not count them" }),
-    uploads: wholeNumber
+    uploads: nonNegativeInt
       .optional()
       .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Older nodes do not count them" }),
   })

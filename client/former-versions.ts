@@ -6,8 +6,8 @@ import { flag, lockedUntil } from "./wire.ts";
 const time = z.iso
   .datetime()
   .meta({ description: "RFC 3339, UTC, with milliseconds", example: "2026-03-01T12:00:00.000Z" });
-const wholeNumber = z.int().min(0);
-const version = wholeNumber.meta({
+const nonNegativeInt = z.int().min(0);
+const version = nonNegativeInt.meta({
   description: "Names this content among all that the file has had: the `version` that its deposit was answered with",
 });
 
@@ -16,7 +16,7 @@ export const fileVersion = z
   .object({
     name: z.string(),
     version,
-    size: wholeNumber,
+    size: nonNegativeInt,
     sha256: z.string(),
     contentType: z.string(),
     since: time.meta({ description: "When it became the content of the file" }),
@@ -41,7 +41,7 @@ export const historyEvent = z
         "deleted: from `at` on the name had no file. moved: the name had `version` until `at`, which was then moved or later restored",
     }),
     name: z.string(),
-    version: wholeNumber.meta({
+    version: nonNegativeInt.meta({
       description: "Its place among the versions; of `moved`, it can be read and reverted to",
     }),
     at: time,
@@ -102,11 +102,13 @@ export const folderRevertRequest = z
 /** The answer of `POST /v1/reverts`, for a part of the folder. */
 export const folderReverted = z
   .object({
-    reverted: wholeNumber.meta({ description: "Files that have their former content again" }),
-    deleted: wholeNumber.meta({ description: "Files that came later, and are former versions now" }),
-    unchanged: wholeNumber,
-    lost: wholeNumber.meta({ description: "Files whose content of then is not kept any more: they stay as they are" }),
-    busy: wholeNumber.meta({ description: "Files that were changed meanwhile, and stay" }),
+    reverted: nonNegativeInt.meta({ description: "Files that have their former content again" }),
+    deleted: nonNegativeInt.meta({ description: "Files that came later, and are former versions now" }),
+    unchanged: nonNegativeInt,
+    lost: nonNegativeInt.meta({
+      description: "Files whose content of then is not kept any more: they stay as they are",
+    }),
+    busy: nonNegativeInt.meta({ description: "Files that were changed meanwhile, and stay" }),
     revertedNames: z.array(z.string()).optional().meta({ description: "The files that `reverted` counts" }),
     deletedNames: z.array(z.string()).optional().meta({ description: "The files that `deleted` counts" }),
     lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
@@ -133,9 +135,9 @@ export const purgeRequest = z
 /** The answer of `POST /v1/purges`, for a part of the folder. */
 export const purged = z
   .object({
-    versions: wholeNumber.meta({ description: "Noncurrent versions that were deleted" }),
-    bytes: wholeNumber,
-    locked: wholeNumber.meta({ description: "Versions that stay, because they are locked" }),
+    versions: nonNegativeInt.meta({ description: "Noncurrent versions that were deleted" }),
+    bytes: nonNegativeInt,
+    locked: nonNegativeInt.meta({ description: "Versions that stay, because they are locked" }),
     next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
   })
   .meta({ id: "Purged" });

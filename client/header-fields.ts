@@ -1,6 +1,6 @@
 import { DepositoProblem } from "./errors.ts";
 
-const noToken = {
+const invalidTokenProblem = {
   slug: "unauthenticated",
   status: 401,
   title: "Credentials are missing or wrong",
@@ -14,7 +14,7 @@ export function basic(clientId: string, secret: string): string {
 
 /** The operators' token (RFC 6750). @throws {DepositoProblem} `unauthenticated` for one that no header field can have, such as one with curly quotes */
 export function bearer(token: string): string {
-  if (/[^ -~]/.test(token)) throw new DepositoProblem(noToken);
+  if (/[^ -~]/.test(token)) throw new DepositoProblem(invalidTokenProblem);
   return `Bearer ${token}`;
 }
 
@@ -23,7 +23,7 @@ export function base64(bytes: Uint8Array): string {
 }
 
 /** A `Range` field; `end` is exclusive. @throws {RangeError} for one that no file has: nodes answer such with the whole file. */
-export function rangeField({ start, end }: { readonly start: number; readonly end?: number | undefined }): string {
+export function rangeHeader({ start, end }: { readonly start: number; readonly end?: number | undefined }): string {
   const isPossible = Number.isSafeInteger(start) && start >= 0 && (end === undefined || end > start);
   if (!isPossible || (end !== undefined && !Number.isSafeInteger(end)))
     throw new RangeError(

@@ -4,7 +4,7 @@ interface Levels {
 }
 
 /** The nodes that keep the group from a higher level that others can follow; empty unless an upgrade is incomplete. */
-export function heldBackBy({ level, nodes }: Levels): readonly string[] {
+export function outdatedNodes({ level, nodes }: Levels): readonly string[] {
   if (!nodes.some((node) => (node.level ?? level) > level)) return [];
   return nodes.filter((node) => (node.level ?? level) <= level).map(({ id }) => id);
 }

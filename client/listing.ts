@@ -6,7 +6,7 @@ export interface CommonPrefix {
 }
 
 /** The records and prefixes of one page, in name order. */
-export function inOrder({ records, prefixes }: RecordPage): (FileRecordJson | CommonPrefix)[] {
+export function sortedEntries({ records, prefixes }: RecordPage): (FileRecordJson | CommonPrefix)[] {
   const entries = [...records, ...prefixes.map((prefix): CommonPrefix => ({ prefix }))];
   return prefixes.length === 0 ? entries : entries.toSorted((one, other) => compareNames(nameOf(one), nameOf(other)));
 }

@@ -1,5 +1,13 @@
 import { z } from "zod";
-import { depositAnswer, depositOutcome, editRequest, fileRecord, fileTerms, flag, problemDocument } from "./wire.ts";
+import {
+  depositOutcome,
+  depositResponse,
+  editRequest,
+  fileMetadata,
+  fileRecord,
+  flag,
+  problemDocument,
+} from "./wire.ts";
 
 // The JSON of requests about many files, beside `wire.ts`.
 
@@ -17,7 +25,7 @@ export const archiveInQuery = z.strictObject({
 });
 
 /** A line of the answer to `POST /v1/archive`: one for each file of the archive. */
-export const depositedLine = z.union([depositAnswer, refusedFile]).meta({ id: "ArchiveLine" });
+export const depositedLine = z.union([depositResponse, refusedFile]).meta({ id: "ArchiveLine" });
 export type DepositedLine = z.infer<typeof depositedLine>;
 
 /** The last line; where it is missing, the answer was broken off. */
@@ -49,7 +57,7 @@ const change = z.union([
     ...changedFile,
     deposit: z
       .strictObject({
-        ...z.object(fileTerms).partial().shape,
+        ...z.object(fileMetadata).partial().shape,
         sha256: fileRecord.shape.sha256,
         size: fileRecord.shape.size,
       })
@@ -57,11 +65,11 @@ const change = z.union([
   }),
 ]);
 
-export const mostChanges = 1000;
+export const maxChanges = 1000;
 
 /** The body of `POST /v1/changes`. */
 export const changesRequest = z
-  .strictObject({ changes: z.array(change).min(1).max(mostChanges) })
+  .strictObject({ changes: z.array(change).min(1).max(maxChanges) })
   .meta({ id: "ChangesRequest" });
 
 /** What came of one change. */
@@ -76,10 +84,10 @@ const changeResult = z.union([
 export type ChangeResult = z.infer<typeof changeResult>;
 
 /** The answer of `POST /v1/changes`. */
-export const changesAnswer = z
+export const changesResponse = z
   .object({ results: z.array(changeResult).meta({ description: "One for each change, in their order" }) })
   .meta({ id: "ChangesAnswer" });
-export type ChangesAnswer = z.infer<typeof changesAnswer>;
+export type ChangesResponse = z.infer<typeof changesResponse>;
 
 const format = z.enum(["tar", "zip"]).default("tar");
 
@@ -97,12 +105,12 @@ export const selectionQuery = z.strictObject({
   ),
 });
 
-export const mostSelected = 10_000;
+export const maxSelectedFiles = 10_000;
 
 /** The body of `POST /v1/archive/selection`. */
 export const selectionRequest = z
   .strictObject({
-    names: z.array(name).min(1).max(mostSelected),
+    names: z.array(name).min(1).max(maxSelectedFiles),
     folder: z
       .string()
       .default("")

@@ -1,5 +1,5 @@
-import { account, clientPage, clientRemoval, groupLevel, leadership, membership, newSecret } from "./answers.ts";
-import { ClusterView, filesOfPages } from "./cluster-view.ts";
+import { account, clientPage, clientRemoval, clusterLevel, leadership, membership, newSecret } from "./answers.ts";
+import { ClusterView, paginateFiles } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection.ts";
 import { bearer } from "./header-fields.ts";
 import type {
@@ -28,7 +28,7 @@ export class OperatorClient extends ClusterView {
 
   /** Adds a node that runs and is not a member; `peer` is the address of its peer port. */
   addNode(node: AddNodeRequest, options: Abortable = {}): Promise<NodeMembershipJson> {
-    return this.connection.askJson(
+    return this.connection.requestJson(
       { method: "POST", path: "/v1/cluster/nodes", json: node, isChange: true, ...options },
       membership,
     );
@@ -36,7 +36,7 @@ export class OperatorClient extends ClusterView {
 
   /** Has the replicas of a node made on others; it goes on serving and voting, and stays a member. */
   drain(id: string, options: Abortable = {}): Promise<NodeMembershipJson> {
-    return this.connection.askJson(
+    return this.connection.requestJson(
       { method: "POST", path: nodePath(id, "/drain"), isChange: true, ...options },
       membership,
     );
@@ -47,12 +47,12 @@ export class OperatorClient extends ClusterView {
    * help.
    */
   heldFiles(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
-    return filesOfPages(this.connection, nodePath(id, "/drain"), options);
+    return paginateFiles(this.connection, nodePath(id, "/drain"), options);
   }
 
   /** Cancels a drain: the node keeps its replicas, and takes new ones. */
   cancelDrain(id: string, options: Abortable = {}): Promise<NodeMembershipJson> {
-    return this.connection.askJson(
+    return this.connection.requestJson(
       { method: "DELETE", path: nodePath(id, "/drain"), isChange: true, ...options },
       membership,
     );
@@ -65,7 +65,7 @@ export class OperatorClient extends ClusterView {
   removeNode(id: string, options: Abortable & { readonly acceptDataLoss?: boolean } = {}): Promise<NodeMembershipJson> {
     const { acceptDataLoss = false, signal } = options;
     const path = nodePath(id, acceptDataLoss ? "?accept-data-loss" : "");
-    return this.connection.askJson({ method: "DELETE", path, isChange: true, signal }, membership);
+    return this.connection.requestJson({ method: "DELETE", path, isChange: true, signal }, membership);
   }
 
   /** Every client that is registered, by id. */
@@ -73,7 +73,7 @@ export class OperatorClient extends ClusterView {
     let after = "";
     do {
       const path = `/v1/clients?limit=1000${after}`;
-      const page = await this.connection.askJson<ClientPage>({ method: "GET", path, signal }, clientPage);
+      const page = await this.connection.requestJson<ClientPage>({ method: "GET", path, signal }, clientPage);
       yield* page.clients;
       if (page.next === null) return;
       after = `&after=${page.next}`;
@@ -86,13 +86,13 @@ export class OperatorClient extends ClusterView {
    */
   editClient(clientId: string, edit: ClientEdit, options: Abortable = {}): Promise<ClientEntry> {
     const path = clientPath(clientId);
-    const ask = { method: "PATCH", path, json: edit, isChange: true, ...options };
-    return this.connection.askJson<ClientEntry>(ask, account);
+    const request = { method: "PATCH", path, json: edit, isChange: true, ...options };
+    return this.connection.requestJson<ClientEntry>(request, account);
   }
 
   /** What operators know of a client. */
   client(clientId: string, options: Abortable = {}): Promise<ClientEntry> {
-    return this.connection.askJson<ClientEntry>({ method: "GET", path: clientPath(clientId), ...options }, account);
+    return this.connection.requestJson<ClientEntry>({ method: "GET", path: clientPath(clientId), ...options }, account);
   }
 
   /**
@@ -100,7 +100,7 @@ export class OperatorClient extends ClusterView {
    * until `removed` is true.
    */
   removeClient(clientId: string, options: Abortable = {}): Promise<ClientRemoval> {
-    return this.connection.askJson({ method: "DELETE", path: clientPath(clientId), ...options }, clientRemoval);
+    return this.connection.requestJson({ method: "DELETE", path: clientPath(clientId), ...options }, clientRemoval);
   }
 
   /**
@@ -113,12 +113,12 @@ export class OperatorClient extends ClusterView {
   ): Promise<RotatedSecret> {
     const headers = key === undefined ? {} : { "idempotency-key": `"${key}"` };
     const path = clientPath(clientId, "/secret");
-    return this.connection.askJson({ method: "POST", path, headers, isChange: true, signal }, newSecret);
+    return this.connection.requestJson({ method: "POST", path, headers, isChange: true, signal }, newSecret);
   }
 
   /** Hands leadership to a voter; resolves when it leads. */
   moveLeadership(to: string, options: Abortable = {}): Promise<Leadership> {
-    return this.connection.askJson(
+    return this.connection.requestJson(
       { method: "POST", path: "/v1/cluster/leader", json: { to }, ...options },
       leadership,
     );
@@ -126,7 +126,7 @@ export class OperatorClient extends ClusterView {
 
   /** Raises the group to the highest level that every node can follow, at once, and not after a while without trouble. */
   raiseLevel(options: Abortable = {}): Promise<GroupLevel> {
-    return this.connection.askJson({ method: "POST", path: "/v1/cluster/level", ...options }, groupLevel);
+    return this.connection.requestJson({ method: "POST", path: "/v1/cluster/level", ...options }, clusterLevel);
   }
 }
 

@@ -1,5 +1,5 @@
 import { type BrokenAttempt, DepositoProblem, isUnexpected, NodesUnreachable } from "./errors.ts";
-import { isUnproven, mayPass } from "./failures.ts";
+import { isTlsError, isTransient } from "./failures.ts";
 
 /** When requests are repeated. */
 export interface RetryOptions {
@@ -27,11 +27,11 @@ export interface Retry {
 }
 
 const defaultLimitMs = 15_000;
-const firstPauseMs = 100;
-const longestPauseMs = 2000;
+const initialBackoffMs = 100;
+const maxBackoffMs = 2000;
 
 /** One failed attempt. */
-export interface Failure {
+export interface FailedAttempt {
   readonly endpoint: string;
   readonly error: Error;
   /** How long no byte had moved before. */
@@ -39,20 +39,20 @@ export interface Failure {
 }
 
 /** Decides when one request is repeated, and when it is given up. */
-export class Patience {
+export class RetryPolicy {
   readonly #onRetry: RetryOptions["onRetry"];
   readonly #limitMs: number;
   readonly #endpoints: number;
   /** The last failure of each node that is no refusal of its own. */
-  readonly #broken = new Map<string, Error>();
+  readonly #lastErrors = new Map<string, Error>();
   #refusal: DepositoProblem | undefined;
   /** Nodes that have failed since the last pause: the others are asked first. */
   readonly #failed = new Set<string>();
-  readonly #asked = new Set<string>();
+  readonly #tried = new Set<string>();
   /** The longest `Retry-After` of them. */
   #retryAfterMs = 0;
   #spentMs = 0;
-  #backOffMs = firstPauseMs;
+  #backoffMs = initialBackoffMs;
 
   /** `limitMs` can shorten the time limit of the options. */
   constructor(options: RetryOptions, endpoints: number, limitMs: number) {
@@ -65,19 +65,19 @@ export class Patience {
    * Returns the pause before the next attempt.
    * @throws the last refusal, or {NodesUnreachable}, when the time limit is reached.
    */
-  pauseAfter({ endpoint, error, idleMs }: Failure, mayRepeat: boolean): number {
+  pauseAfter({ endpoint, error, idleMs }: FailedAttempt, mayRetry: boolean): number {
     if (error instanceof DepositoProblem && !isUnexpected(error)) this.#refusal = error;
-    else this.#broken.set(endpoint, error);
+    else this.#lastErrors.set(endpoint, error);
     // The first silence may be that of one connection, where another would get through.
-    if (this.#asked.size > 0) this.#spentMs += idleMs;
+    if (this.#tried.size > 0) this.#spentMs += idleMs;
     this.#failed.add(endpoint);
-    this.#asked.add(endpoint);
+    this.#tried.add(endpoint);
     const pauseMs = this.#pauseMs(error);
     this.#spentMs += pauseMs;
     // Gives up before a pause that is too long, but not before every node was asked.
-    const isLate = this.#spentMs > this.#limitMs && (pauseMs > 0 || this.#asked.size >= this.#endpoints);
-    const isOver = isLate || this.#areAllOthers();
-    if (!mayRepeat || isOver || this.#limitMs === 0) throw this.#last(error);
+    const isLate = this.#spentMs > this.#limitMs && (pauseMs > 0 || this.#tried.size >= this.#endpoints);
+    const isExhausted = isLate || this.#noEndpointIsNode();
+    if (!mayRetry || isExhausted || this.#limitMs === 0) throw this.#finalError(error);
     this.#onRetry?.({ endpoint, error, pauseMs });
     return pauseMs;
   }
@@ -87,27 +87,27 @@ export class Patience {
     this.#retryAfterMs = Math.max(this.#retryAfterMs, 1000 * retryAfterSeconds);
     // Another node would count the requests anew, which would evade the limit.
     if (this.#failed.size < this.#endpoints && status !== 429) return 0;
-    const backOffMs = this.#backOffMs * (0.5 + Math.random() / 2); // so that many clients do not come back at once
-    const pauseMs = Math.round(Math.max(this.#retryAfterMs, backOffMs));
+    const backoffMs = this.#backoffMs * (0.5 + Math.random() / 2); // so that many clients do not come back at once
+    const pauseMs = Math.round(Math.max(this.#retryAfterMs, backoffMs));
     this.#failed.clear();
     this.#retryAfterMs = 0;
-    this.#backOffMs = Math.min(2 * this.#backOffMs, longestPauseMs);
+    this.#backoffMs = Math.min(2 * this.#backoffMs, maxBackoffMs);
     return pauseMs;
   }
 
   /** Whether none of the addresses leads to a node for certain, as behind the login page of a hotel. */
-  #areAllOthers(): boolean {
-    const others = [...this.#broken.values()].filter(
-      (error) => isUnproven(error) || (isUnexpected(error) && !mayPass(error)),
+  #noEndpointIsNode(): boolean {
+    const nonNodeErrors = [...this.#lastErrors.values()].filter(
+      (error) => isTlsError(error) || (isUnexpected(error) && !isTransient(error)),
     );
-    return others.length === this.#endpoints;
+    return nonNodeErrors.length === this.#endpoints;
   }
 
   /** The last refusal if there was one, because it says more than a missing answer. */
-  #last(error: Error): Error {
+  #finalError(error: Error): Error {
     if (this.#refusal !== undefined) return this.#refusal;
-    const broken = [...this.#broken];
-    if (broken.every(([, each]) => isUnexpected(each))) return error;
+    const broken = [...this.#lastErrors];
+    if (broken.every(([, failure]) => isUnexpected(failure))) return error;
     const attempts = broken.map(([endpoint, { message }]): BrokenAttempt => ({ endpoint, reason: message }));
     return new NodesUnreachable(attempts, { cause: error });
   }

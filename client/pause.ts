@@ -1,5 +1,5 @@
 /** Resolves after `ms`. @throws the signal's reason, at once when it aborts. */
-export async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+export async function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   signal?.throwIfAborted();
   if (ms === 0) return;
   await new Promise<void>((resolve) => {
@@ -19,35 +19,35 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefine
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason);
-    const waiting = waitingFor(signal);
-    waiting.rejects.add(reject);
-    const end = () => {
-      waiting.rejects.delete(reject);
-      if (waiting.rejects.size > 0) return;
-      signal.removeEventListener("abort", waiting.listener);
-      waitingBySignal.delete(signal);
+    const waiters = waitersFor(signal);
+    waiters.rejects.add(reject);
+    const cleanUp = () => {
+      waiters.rejects.delete(reject);
+      if (waiters.rejects.size > 0) return;
+      signal.removeEventListener("abort", waiters.listener);
+      waitersBySignal.delete(signal);
     };
-    void promise.then(resolve, reject).then(end);
+    void promise.then(resolve, reject).then(cleanUp);
   });
 }
 
-interface Waiting {
+interface AbortWaiters {
   readonly rejects: Set<(reason: unknown) => void>;
   readonly listener: () => void;
 }
 
 /** All calls share one listener: adding one to a signal takes time in proportion to those it has, and a folder has thousands of files. */
-const waitingBySignal = new WeakMap<AbortSignal, Waiting>();
+const waitersBySignal = new WeakMap<AbortSignal, AbortWaiters>();
 
-function waitingFor(signal: AbortSignal): Waiting {
-  const known = waitingBySignal.get(signal);
-  if (known !== undefined) return known;
+function waitersFor(signal: AbortSignal): AbortWaiters {
+  const existing = waitersBySignal.get(signal);
+  if (existing !== undefined) return existing;
   const rejects = new Set<(reason: unknown) => void>();
   const listener = () => {
     for (const reject of rejects) reject(signal.reason);
   };
   signal.addEventListener("abort", listener);
-  const waiting = { rejects, listener };
-  waitingBySignal.set(signal, waiting);
-  return waiting;
+  const waiters = { rejects, listener };
+  waitersBySignal.set(signal, waiters);
+  return waiters;
 }

@@ -4,10 +4,10 @@
  * A copy of a running machine, as snapshots make them, draws the same random numbers as its original for minutes. So
  * the moment is mixed in, and none are drawn in advance, as `randomUUID` of Node does.
  */
-export function newRequestKey(): string {
+export function newIdempotencyKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
-  const moment = new Uint8Array(Float64Array.of(Date.now(), performance.now()).buffer);
-  for (const [at, byte] of moment.entries()) bytes[at] = (bytes[at] ?? 0) ^ byte;
+  const timestamp = new Uint8Array(Float64Array.of(Date.now(), performance.now()).buffer);
+  for (const [index, byte] of timestamp.entries()) bytes[index] = (bytes[index] ?? 0) ^ byte;
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
   const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");

@@ -1,25 +1,25 @@
 import { requireFile } from "./answers.ts";
 import { BodyReader } from "./body-reader.ts";
-import type { Connection, OpenAnswer } from "./connection.ts";
-import { unexpectedAnswer } from "./errors.ts";
+import type { Connection, OpenResponse } from "./connection.ts";
+import { unexpectedResponse } from "./errors.ts";
 import { networkError } from "./failures.ts";
-import type { Patience } from "./patience.ts";
+import type { RetryPolicy } from "./patience.ts";
 
-export interface ResumedBytesOptions {
+export interface ResumableReaderOptions {
   readonly connection: Connection;
   readonly path: string;
   /** The entity tag, so that bytes of another version are never mixed in. */
   readonly etag: string;
   /** The first answer and its range; `end` is exclusive. */
-  readonly first: OpenAnswer;
+  readonly first: OpenResponse;
   readonly start: number;
   readonly end: number;
   readonly signal: AbortSignal | undefined;
 }
 
 /** Reads the bytes of one version of a file, from another node after each failure. */
-export class ResumedBytes {
-  readonly #options: ResumedBytesOptions;
+export class ResumableReader {
+  readonly #options: ResumableReaderOptions;
   /** Also ends requests to another node. */
   readonly #cancellation = new AbortController();
   /** The caller's, too. */
@@ -27,35 +27,37 @@ export class ResumedBytes {
   #endpoint = "";
   #body: BodyReader | undefined;
   /** Renewed whenever bytes arrive. */
-  #patience: Patience;
-  #at: number;
+  #retryPolicy: RetryPolicy;
+  #offset: number;
 
-  constructor(options: ResumedBytesOptions) {
+  constructor(options: ResumableReaderOptions) {
     this.#options = options;
-    this.#patience = options.connection.patience();
-    this.#at = options.start;
+    this.#retryPolicy = options.connection.retryPolicy();
+    this.#offset = options.start;
     const { signal } = this.#cancellation;
     this.#signal = options.signal === undefined ? signal : AbortSignal.any([options.signal, signal]);
-    this.#read(options.first);
+    this.#attach(options.first);
   }
 
   /** Undefined after the last byte. @throws {DepositoProblem} {NodesUnreachable}, the signal's reason. */
   async next(): Promise<Uint8Array<ArrayBuffer> | undefined> {
     const { connection, end } = this.#options;
     const signal = this.#signal;
-    while (this.#at < end) {
-      const askedAtMs = performance.now();
+    while (this.#offset < end) {
+      const readStartMs = performance.now();
       try {
-        const piece = await this.#body?.next();
-        if (piece === undefined) throw new Error(`the answer ended before byte ${end}`);
-        this.#at += piece.byteLength;
-        this.#patience = connection.patience();
-        return piece;
+        const chunk = await this.#body?.next();
+        if (chunk === undefined) throw new Error(`the answer ended before byte ${end}`);
+        this.#offset += chunk.byteLength;
+        this.#retryPolicy = connection.retryPolicy();
+        return chunk;
       } catch (thrown) {
         signal?.throwIfAborted();
         const failure = { endpoint: this.#endpoint, error: networkError(thrown) };
-        await connection.giveUp({ ...failure, idleMs: performance.now() - askedAtMs }, this.#patience, { signal });
-        await this.#goOn();
+        await connection.failOver({ ...failure, idleMs: performance.now() - readStartMs }, this.#retryPolicy, {
+          signal,
+        });
+        await this.#resume();
       }
     }
     this.cancel();
@@ -67,22 +69,22 @@ export class ResumedBytes {
     this.#cancellation.abort();
   }
 
-  #read({ answer, endpoint }: OpenAnswer): void {
+  #attach({ response, endpoint }: OpenResponse): void {
     this.#body?.cancel();
     const { connection } = this.#options;
     this.#endpoint = endpoint;
-    this.#body = new BodyReader(answer, () => connection.listen(endpoint), this.#signal);
+    this.#body = new BodyReader(response, () => connection.startIdleTimer(endpoint), this.#signal);
   }
 
   /** Continues at the same offset, at another node if there is one. */
-  async #goOn(): Promise<void> {
+  async #resume(): Promise<void> {
     const { connection, path, etag, end } = this.#options;
-    const headers = { range: `bytes=${this.#at}-${end - 1}`, "if-match": etag };
-    const check = (open: OpenAnswer) => {
+    const headers = { range: `bytes=${this.#offset}-${end - 1}`, "if-match": etag };
+    const check = (open: OpenResponse) => {
       requireFile(open);
-      if (open.answer.headers.get("content-range")?.startsWith(`bytes ${this.#at}-`) === true) return;
-      throw unexpectedAnswer(open.answer, open.endpoint, `not the bytes from ${this.#at} on`);
+      if (open.response.headers.get("content-range")?.startsWith(`bytes ${this.#offset}-`) === true) return;
+      throw unexpectedResponse(open.response, open.endpoint, `not the bytes from ${this.#offset} on`);
     };
-    this.#read(await connection.open({ method: "GET", path, headers, signal: this.#signal }, check));
+    this.#attach(await connection.open({ method: "GET", path, headers, signal: this.#signal }, check));
   }
 }

@@ -1,11 +1,11 @@
-import type { Connection, OpenAnswer } from "./connection.ts";
+import type { Connection, OpenResponse } from "./connection.ts";
 
 import { DigestMismatch } from "./errors.ts";
-import { termFields } from "./file-terms.ts";
+import { metadataHeaderNames } from "./file-terms.ts";
 import { encodeName } from "./names.ts";
-import { ResumedBytes } from "./resumed-bytes.ts";
+import { ResumableReader } from "./resumed-bytes.ts";
 import type { Progress } from "./sent-source.ts";
-import { hexOf, newSha256, readDigestField } from "./sha256.ts";
+import { hexOf, newSha256, parseDigestHeader } from "./sha256.ts";
 
 /** A part of a file, in bytes from 0. */
 export interface ByteRange {
@@ -52,24 +52,24 @@ export class Retrieval {
   readonly stream: ReadableStream<Uint8Array<ArrayBuffer>>;
 
   /** @internal */
-  constructor(connection: Connection, name: string, first: OpenAnswer, options: GetOptions) {
-    const field = (key: string) => first.answer.headers.get(key) ?? "";
+  constructor(connection: Connection, name: string, first: OpenResponse, options: GetOptions) {
+    const field = (key: string) => first.response.headers.get(key) ?? "";
     const [, start, last, size] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(field("content-range")) ?? [];
     this.name = name;
     this.size = Number(size ?? field("content-length"));
     this.range = { start: Number(start ?? 0), end: last === undefined ? this.size : Number(last) + 1 };
-    this.sha256 = readDigestField(field("repr-digest")) ?? "";
+    this.sha256 = parseDigestHeader(field("repr-digest")) ?? "";
     this.etag = `"${this.sha256}"`; // a proxy that compresses makes the field's own a weak one, which no change may name
     this.contentType = field("content-type");
     this.version = Number(field("deposito-version"));
     this.replicas = Number(field("deposito-replicas"));
     this.lastModified = new Date(field("last-modified"));
-    this.sourceModifiedAt = first.answer.headers.get(termFields.sourceModifiedAt.toLowerCase()) ?? undefined;
-    this.sourceMode = first.answer.headers.get(termFields.sourceMode.toLowerCase()) ?? undefined;
+    this.sourceModifiedAt = first.response.headers.get(metadataHeaderNames.sourceModifiedAt.toLowerCase()) ?? undefined;
+    this.sourceMode = first.response.headers.get(metadataHeaderNames.sourceMode.toLowerCase()) ?? undefined;
     const path = filePath(name, options);
     const { etag, range } = this;
     this.stream = this.#open(
-      new ResumedBytes({ connection, path, etag, first, ...range, signal: options.signal }),
+      new ResumableReader({ connection, path, etag, first, ...range, signal: options.signal }),
       options,
     );
   }
@@ -79,12 +79,12 @@ export class Retrieval {
     const { start, end } = this.range;
     const all = new Uint8Array(end - start);
     const reader = this.stream.getReader();
-    let at = 0;
+    let offset = 0;
     for (;;) {
       const { value } = await reader.read();
       if (value === undefined) return all;
-      all.set(value, at);
-      at += value.byteLength;
+      all.set(value, offset);
+      offset += value.byteLength;
     }
   }
 
@@ -93,17 +93,17 @@ export class Retrieval {
     return new TextDecoder().decode(await this.bytes());
   }
 
-  #open(bytes: ResumedBytes, { onProgress }: GetOptions): ReadableStream<Uint8Array<ArrayBuffer>> {
+  #open(bytes: ResumableReader, { onProgress }: GetOptions): ReadableStream<Uint8Array<ArrayBuffer>> {
     const { name, sha256: expected, size, range } = this;
     const total = range.end - range.start;
     const sha256 = total === size ? newSha256() : undefined; // of a part it is not known
     let count = 0;
     const pull = async (controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): Promise<void> => {
-      const piece = await bytes.next();
-      if (piece !== undefined) {
-        sha256?.update(piece);
-        controller.enqueue(piece);
-        count += piece.byteLength;
+      const chunk = await bytes.next();
+      if (chunk !== undefined) {
+        sha256?.update(chunk);
+        controller.enqueue(chunk);
+        count += chunk.byteLength;
         onProgress?.({ bytes: count, total });
         return;
       }

@@ -13,7 +13,7 @@ export class Rules {
 
   /** Every folder that has rules. */
   async list(options: Abortable = {}): Promise<readonly FolderRulesJson[]> {
-    return (await this.#connection.askJson({ method: "GET", path: "/v1/rules", ...options }, allRules)).folders;
+    return (await this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules)).folders;
   }
 
   /**
@@ -21,13 +21,13 @@ export class Rules {
    * a rule.
    */
   set(edit: RulesEdit, options: Abortable = {}): Promise<FolderRulesJson> {
-    const ask = { method: "PATCH", path: "/v1/rules", json: edit, isChange: true, ...options };
-    return this.#connection.askJson(ask, folderRules);
+    const request = { method: "PATCH", path: "/v1/rules", json: edit, isChange: true, ...options };
+    return this.#connection.requestJson(request, folderRules);
   }
 
   /** What a change would bring about now; changes nothing. */
   plan(edit: RulesEdit, options: Abortable = {}): Promise<RulesPlanJson> {
-    return this.#connection.askJson(
+    return this.#connection.requestJson(
       { method: "PATCH", path: "/v1/rules?dryRun=true", json: edit, ...options },
       rulesPlan,
     );

@@ -30,7 +30,7 @@ export function sha256Of(bytes: Uint8Array): string {
 }
 
 /** A caller's digest, as records have it. @throws {TypeError} */
-export function givenSha256(text: string | undefined): string | undefined {
+export function parseSha256(text: string | undefined): string | undefined {
   if (text === undefined || /^[0-9a-f]{64}$/i.test(text)) return text?.toLowerCase();
   throw new TypeError("sha256: must be 64 hexadecimal digits");
 }
@@ -41,13 +41,13 @@ export function hexOf(digest: Uint8Array): string {
 }
 
 /** A `Repr-Digest` field (RFC 9530) of a sha256 in hex. */
-export function digestField(sha256: string): string {
+export function digestHeader(sha256: string): string {
   const bytes = Uint8Array.from(sha256.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
   return `sha-256=:${base64(bytes)}:`;
 }
 
 /** The sha256 in a `Repr-Digest` field, in hex; undefined where it has none. */
-export function readDigestField(field: string | null): string | undefined {
+export function parseDigestHeader(field: string | null): string | undefined {
   const base64 = /(?:^|,)\s*sha-256=:([A-Za-z0-9+/]{43}=):/.exec(field ?? "")?.[1];
   return base64 === undefined ? undefined : hexOf(Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)));
 }

@@ -23,13 +23,19 @@ export function openSource(source: Source, sizeBytes: number | undefined): Opene
   if (source instanceof ArrayBuffer) return inMemory(new Uint8Array(source));
   if (ArrayBuffer.isView(source)) return inMemory(bytesOf(source));
   if (source instanceof Blob)
-    return { ...none, sizeBytes: source.size, blob: source, isRepeatable: true, open: () => piecesOf(source.stream()) };
+    return {
+      ...none,
+      sizeBytes: source.size,
+      blob: source,
+      isRepeatable: true,
+      open: () => iterateChunks(source.stream()),
+    };
   if (typeof source === "function")
-    return { ...none, sizeBytes, isRepeatable: true, open: () => piecesOfCalled(source) };
+    return { ...none, sizeBytes, isRepeatable: true, open: () => iterateOpened(source) };
   if (!isStream(source)) throw new TypeError(`source: ${String(source)} is no text, bytes, Blob, stream or function`);
   // A stream of Node may fail before it is read, and would end the process then. Its reader still gets the error.
   if ("on" in source && typeof source.on === "function") source.on("error", () => undefined);
-  return { ...none, sizeBytes, isRepeatable: false, open: () => checked(source) };
+  return { ...none, sizeBytes, isRepeatable: false, open: () => requireBytes(source) };
 }
 
 function isStream(source: unknown): source is Bytes {
@@ -46,19 +52,19 @@ function bytesOf(view: ArrayBufferView): Uint8Array<ArrayBuffer> {
 }
 
 /** Text in the place of bytes may have lost some of them already, as a stream that was opened as UTF-8 has. */
-async function* checked(source: Bytes): AsyncGenerator<Uint8Array> {
+async function* requireBytes(source: Bytes): AsyncGenerator<Uint8Array> {
   if (!isStream(source)) throw new TypeError("source: its function must answer a stream of bytes");
-  for await (const piece of piecesOf(source)) {
-    if (!ArrayBuffer.isView(piece))
+  for await (const chunk of iterateChunks(source)) {
+    if (!ArrayBuffer.isView(chunk))
       throw new TypeError(
-        `source: its pieces must be bytes, and one is a ${typeof piece}: open it without an encoding`,
+        `source: its pieces must be bytes, and one is a ${typeof chunk}: open it without an encoding`,
       );
-    yield bytesOf(piece);
+    yield bytesOf(chunk);
   }
 }
 
 const none = { bytes: undefined, blob: undefined };
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 
 function inMemory(bytes: Uint8Array<ArrayBuffer>): OpenedSource {
   return {
@@ -67,17 +73,18 @@ function inMemory(bytes: Uint8Array<ArrayBuffer>): OpenedSource {
     blob: undefined,
     isRepeatable: true,
     async *open() {
-      for (let at = 0; at < bytes.byteLength; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes);
+      for (let offset = 0; offset < bytes.byteLength; offset += chunkBytes)
+        yield bytes.subarray(offset, offset + chunkBytes);
     },
   };
 }
 
-async function* piecesOfCalled(open: () => Bytes | Promise<Bytes>): AsyncGenerator<Uint8Array> {
-  yield* checked(await open());
+async function* iterateOpened(open: () => Bytes | Promise<Bytes>): AsyncGenerator<Uint8Array> {
+  yield* requireBytes(await open());
 }
 
 /** Iterates over a stream, which not every browser can by itself. Leaving early cancels it. */
-export async function* piecesOf(bytes: Bytes): AsyncGenerator<Uint8Array> {
+export async function* iterateChunks(bytes: Bytes): AsyncGenerator<Uint8Array> {
   if (!(bytes instanceof ReadableStream)) return yield* bytes;
   const reader = bytes.getReader();
   let isDone = false;
@@ -94,8 +101,8 @@ export async function* piecesOf(bytes: Bytes): AsyncGenerator<Uint8Array> {
 }
 
 /** A stream that is read only as fast as it is taken. */
-export function streamOf(pieces: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
-  const iterator = pieces[Symbol.asyncIterator]();
+export function toReadableStream(chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
+  const iterator = chunks[Symbol.asyncIterator]();
   return new ReadableStream<Uint8Array>(
     {
       async pull(controller) {

@@ -1,5 +1,5 @@
 /** The words for states of files, replicas and nodes, shared by the console and the command line. */
-export const stateWords = {
+export const stateLabels = {
   en: {
     fileStates: {
       safe: "safe",
@@ -15,7 +15,7 @@ export const stateWords = {
       away: "out of reach",
     },
     /** The same while no replica can be made. */
-    lastingStates: { missing: "missing", damaged: "damaged" },
+    unrepairableStates: { missing: "missing", damaged: "damaged" },
     conditions: {
       up: "up",
       down: "down",
@@ -40,7 +40,7 @@ export const stateWords = {
       damaged: "danificada, sendo refeita",
       away: "fora de alcance",
     },
-    lastingStates: { missing: "ausente", damaged: "danificada" },
+    unrepairableStates: { missing: "ausente", damaged: "danificada" },
     conditions: {
       up: "ativo",
       down: "parado",

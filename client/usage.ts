@@ -4,16 +4,16 @@ import type { FolderUsage, UsagePage } from "./wire.ts";
 export interface Usage extends Omit<UsagePage, "next"> {}
 
 /** The sums of all pages. A folder may go on in the next page. */
-export async function sumOf(read: (after: string | undefined) => Promise<UsagePage>): Promise<Usage> {
+export async function sumUsagePages(read: (after: string | undefined) => Promise<UsagePage>): Promise<Usage> {
   const sum = { files: 0, bytes: 0, replicaBytes: 0 };
   const folders = new Map<string, FolderUsage>();
   for (let after: string | null | undefined; after !== null; ) {
     const page = await read(after);
     add(sum, page);
     for (const folder of page.folders) {
-      const former = folders.get(folder.prefix);
-      if (former === undefined) folders.set(folder.prefix, { ...folder });
-      else add(former, folder).modifiedAt = later(former.modifiedAt, folder.modifiedAt);
+      const existing = folders.get(folder.prefix);
+      if (existing === undefined) folders.set(folder.prefix, { ...folder });
+      else add(existing, folder).modifiedAt = later(existing.modifiedAt, folder.modifiedAt);
     }
     after = page.next;
   }

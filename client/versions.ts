@@ -2,10 +2,10 @@ import { folderReverted, purged, record, versionPage } from "./answers.ts";
 import type { Abortable, Connection } from "./connection.ts";
 import { DepositoProblem } from "./errors.ts";
 import type { FileVersion, FolderReverted, HistoryEvent, Purged, VersionPage } from "./former-versions.ts";
-import { inGroups } from "./many/in-groups.ts";
+import { inBatches } from "./many/in-groups.ts";
 import { isUnknownRoute } from "./many/results.ts";
 import { encodeName } from "./names.ts";
-import { withState } from "./older-records.ts";
+import { withHealth } from "./older-records.ts";
 import type { FileRecordJson } from "./wire.ts";
 
 export interface FolderRevertOptions extends Abortable {
@@ -32,7 +32,7 @@ export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverte
 export type PurgeSums = Omit<Purged, "next">;
 
 const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
-const namesAtOnce = 16;
+const purgeConcurrency = 16;
 
 /** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
 export class Versions {
@@ -50,10 +50,10 @@ export class Versions {
 
   /** The same with the deletions and moves of the name between the versions; only those have a `type`. */
   async *entries(name: string, options: Abortable = {}): AsyncGenerator<FileVersion | HistoryEvent> {
-    const placeOf = (entry: FileVersion | HistoryEvent) =>
+    const positionOf = (entry: FileVersion | HistoryEvent) =>
       "ended" in entry && entry.ended === null ? Number.MAX_SAFE_INTEGER : entry.version;
     for await (const { versions, events = [] } of this.#pages(pathOf(name), {}, options))
-      yield* [...versions, ...events].toSorted((one, other) => placeOf(other) - placeOf(one));
+      yield* [...versions, ...events].toSorted((one, other) => positionOf(other) - positionOf(one));
   }
 
   /** Former versions in name order, the newest of each first; with `deleted`, only the last one of each file that is gone. */
@@ -70,8 +70,8 @@ export class Versions {
 
   /** Gives a file a content again that it had; what it has now becomes a former version. */
   async revert(name: string, version: number, options: Abortable = {}): Promise<FileRecordJson> {
-    const ask = { method: "POST", path: pathOf(name), json: { version }, isChange: true, ...options };
-    return withState(await this.#connection.askJson(ask, record));
+    const request = { method: "POST", path: pathOf(name), json: { version }, isChange: true, ...options };
+    return withHealth(await this.#connection.requestJson(request, record));
   }
 
   /** Gives all files of a folder the content again that they had at a time. After an interruption, the same call goes on. */
@@ -89,7 +89,7 @@ export class Versions {
     for (let after: string | null | undefined; after !== null; ) {
       const json = { prefix, exact: exact || undefined, to: to.toISOString(), after };
       const isChange = dryRun !== true;
-      const part = await this.#connection.askJson({ method: "POST", path, json, isChange, signal }, folderReverted);
+      const part = await this.#connection.requestJson({ method: "POST", path, json, isChange, signal }, folderReverted);
       for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
       onProgress?.({ ...sums });
       for (const list of nameLists) names[list].push(...(part[list] ?? []));
@@ -104,7 +104,7 @@ export class Versions {
   async remove(name: string, { version, signal }: Abortable & { readonly version?: number } = {}): Promise<void> {
     const query = version === undefined ? "" : `?version=${version}`;
     const path = `${pathOf(name)}${query}`;
-    await this.#connection.askNothing({ method: "DELETE", path, isChange: true, signal });
+    await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
   }
 
   /** Deletes the histories of all names that begin with `prefix` for good. Current files stay, and so do locked versions. */
@@ -112,23 +112,24 @@ export class Versions {
     const sums = { versions: 0, bytes: 0, locked: 0 };
     try {
       for (let after: string | null | undefined; after !== null; ) {
-        const ask = { method: "POST", path: "/v1/purges", json: { prefix, after }, isChange: true, signal };
-        const part: Purged = await this.#connection.askJson(ask, purged);
+        const request = { method: "POST", path: "/v1/purges", json: { prefix, after }, isChange: true, signal };
+        const part: Purged = await this.#connection.requestJson(request, purged);
         addTo(sums, part);
         after = part.next;
       }
     } catch (error) {
       if (!isUnknownRoute(error)) throw error;
       sums.locked = 0; // they are counted again
-      const histories = byName(this.list({ prefix, signal }));
-      for await (const some of inGroups(histories, { most: namesAtOnce, mostBytes: 0, bytesOf: () => 0 }))
-        for (const part of await Promise.all(some.map((each) => this.#purgeName(each, signal)))) addTo(sums, part);
+      const histories = groupByName(this.list({ prefix, signal }));
+      for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))
+        for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, signal))))
+          addTo(sums, part);
     }
     return sums;
   }
 
   async #purgeName([name, versions]: NameVersions, signal: AbortSignal | undefined): Promise<PurgeSums> {
-    const left = await this.remove(name, { signal }).then(
+    const remaining = await this.remove(name, { signal }).then(
       () => [],
       (error: unknown) => {
         const slug = error instanceof DepositoProblem ? error.slug : undefined;
@@ -137,8 +138,12 @@ export class Versions {
         return versions.filter(isLocked);
       },
     );
-    const sizeOf = (some: readonly FileVersion[]) => some.reduce((sum, { size }) => sum + size, 0);
-    return { versions: versions.length - left.length, bytes: sizeOf(versions) - sizeOf(left), locked: left.length };
+    const sizeOf = (batch: readonly FileVersion[]) => batch.reduce((sum, { size }) => sum + size, 0);
+    return {
+      versions: versions.length - remaining.length,
+      bytes: sizeOf(versions) - sizeOf(remaining),
+      locked: remaining.length,
+    };
   }
 
   async *#versions(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<FileVersion> {
@@ -147,9 +152,9 @@ export class Versions {
 
   async *#pages(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<VersionPage> {
     for (let after: string | null = ""; after !== null; ) {
-      const asked = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
-      const page = await this.#connection.askJson(
-        { method: "GET", path: `${path}?${asked.toString()}`, ...options },
+      const parameters = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
+      const page = await this.#connection.requestJson(
+        { method: "GET", path: `${path}?${parameters.toString()}`, ...options },
         versionPage,
       );
       yield page;
@@ -160,7 +165,7 @@ export class Versions {
 
 type NameVersions = readonly [name: string, versions: FileVersion[]];
 
-async function* byName(versions: AsyncIterable<FileVersion>): AsyncGenerator<NameVersions> {
+async function* groupByName(versions: AsyncIterable<FileVersion>): AsyncGenerator<NameVersions> {
   let group: NameVersions | undefined;
   for await (const version of versions) {
     if (group !== undefined && group[0] !== version.name) yield group;

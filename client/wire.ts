@@ -10,7 +10,7 @@ const time = z.iso
   .meta({ description: "RFC 3339, UTC, with milliseconds", example: "2026-03-01T12:00:00.000Z" });
 const clientId = z.uuidv4().meta({ description: "Names a depositor" });
 const nodeId = z.string().meta({ description: "A node's name in the configuration", example: "n1" });
-const wholeNumber = z.int().min(0);
+const nonNegativeInt = z.int().min(0);
 
 /**
  * `type/subtype` with optional parameters (RFC 9110 §8.3.1), printable ASCII, at most 255 characters. Neither begins with
@@ -60,7 +60,7 @@ export const registeredClient = z
   .meta({ id: "RegisteredClient" });
 export type RegisteredClient = z.infer<typeof registeredClient>;
 
-const formerVersions = z.object({ count: wholeNumber, bytes: wholeNumber }).optional().meta({
+const formerVersions = z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
   description: "What was replaced or removed, and can be had back; not among the files. Older nodes leave it out",
 });
 
@@ -69,15 +69,15 @@ export const clientAccount = z
   .object({
     clientId,
     label: z.string().nullable(),
-    files: wholeNumber,
-    bytes: wholeNumber,
-    replicaBytes: wholeNumber.meta({ description: "Sum of size × wanted replicas" }),
+    files: nonNegativeInt,
+    bytes: nonNegativeInt,
+    replicaBytes: nonNegativeInt.meta({ description: "Sum of size × wanted replicas" }),
     formerVersions,
-    versionBytes: wholeNumber.optional().meta({
+    versionBytes: nonNegativeInt.optional().meta({
       description:
         "The part of formerVersions that is noncurrent S3 versions, which count towards the quota beside bytes. Left out if there are none, for a key for a folder, and by older nodes",
     }),
-    quotaBytes: wholeNumber.nullable().meta({
+    quotaBytes: nonNegativeInt.nullable().meta({
       description: "The most that the files may have together, each counted once; null: as much as there is room for",
     }),
     createdAt: time,
@@ -111,7 +111,7 @@ const remedy = z.enum(["wait", "add-node", "return-node", "deposit"]).meta({
 });
 
 /** What a client may say of a file besides its count and type: the same in requests and in records. */
-const furtherTerms = {
+const optionalMetadata = {
   description: z
     .string()
     .max(1000, "must have 1000 characters at most")
@@ -143,12 +143,12 @@ function inMilliseconds(text: string): string {
 }
 
 /** What a client may say of a file; `file-terms.ts` has the header field of each. */
-export const fileTerms = {
+export const fileMetadata = {
   replicas: z
     .int("must be a whole number")
     .meta({ description: "How many replicas to keep: from 1 to the number of storing members" }),
   contentType: mediaType,
-  ...furtherTerms,
+  ...optionalMetadata,
 };
 
 export const lockedUntil = time.nullable().meta({
@@ -158,12 +158,12 @@ export const lockedUntil = time.nullable().meta({
 
 const recordMembers = {
   name: z.string().meta({ example: "photos/cat.jpg" }),
-  size: wholeNumber.meta({ description: "Bytes" }),
+  size: nonNegativeInt.meta({ description: "Bytes" }),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   contentType: z.string(),
   replicas: z.int().min(1).meta({ description: "How many are wanted" }),
-  ...z.object(furtherTerms).partial().shape,
-  version: wholeNumber.meta({ description: "Grows with every change of the file, cluster-wide" }),
+  ...z.object(optionalMetadata).partial().shape,
+  version: nonNegativeInt.meta({ description: "Grows with every change of the file, cluster-wide" }),
   etag: z.string().meta({ description: "The file's entity tag: the quoted sha256" }),
   createdAt: time,
   updatedAt: time.meta({ description: "When anything of the record last changed, the replica count too" }),
@@ -184,14 +184,14 @@ export type FileRecordJson = z.infer<typeof fileRecord>;
 export const depositOutcome = z.enum(["created", "replaced", "replicas-changed", "unchanged"]);
 
 /** The answer of `PUT /v1/files/{name}`. */
-export const depositAnswer = z.object({ ...recordMembers, outcome: depositOutcome }).meta({ id: "DepositAnswer" });
-export type DepositAnswerJson = z.infer<typeof depositAnswer>;
+export const depositResponse = z.object({ ...recordMembers, outcome: depositOutcome }).meta({ id: "DepositAnswer" });
+export type DepositAnswerJson = z.infer<typeof depositResponse>;
 
-const givenTerms = z.strictObject(fileTerms).partial();
-export type FileTermsJson = z.infer<typeof givenTerms>;
+const partialMetadata = z.strictObject(fileMetadata).partial();
+export type FileMetadataJson = z.infer<typeof partialMetadata>;
 
 /** The body of `PATCH /v1/records/{name}`; what is left out stays. */
-export const editRequest = givenTerms
+export const editRequest = partialMetadata
   .extend({
     name: z.string().optional().meta({ description: "The file's new name", example: "photos/2026/cat.jpg" }),
     overwrite: z
@@ -203,7 +203,7 @@ export const editRequest = givenTerms
 export type EditRequest = z.infer<typeof editRequest>;
 
 /** The body of `POST /v1/copies/{name}`; what is left out is as the source has it. */
-export const copyRequest = givenTerms
+export const copyRequest = partialMetadata
   .extend({
     from: z.string().meta({ description: "The name of the file to copy", example: "photos/cat.jpg" }),
     fromIfMatch: z.string().optional().meta({ description: "Only if that file still has this entity tag" }),
@@ -229,9 +229,9 @@ export const editQuery = z.strictObject({
   dryRun: flag("true: tell what would come of it, and change nothing"),
 });
 
-const plannedRoom = z.object({
+const plannedFreeSpace = z.object({
   node: nodeId,
-  roomAfter: wholeNumber.nullable().meta({
+  roomAfter: nonNegativeInt.nullable().meta({
     description:
       "Roughly how many bytes it has room for then, besides what it is to make already; null if it never told",
   }),
@@ -241,11 +241,11 @@ const plannedRoom = z.object({
 export const editPlan = z
   .object({
     replicas: z.int().min(1).meta({ description: "How many would be wanted" }),
-    bytesToCopy: wholeNumber,
-    bytesToFree: wholeNumber,
-    copyTo: z.array(plannedRoom).meta({ description: "Nodes that would make a replica" }),
+    bytesToCopy: nonNegativeInt,
+    bytesToFree: nonNegativeInt,
+    copyTo: z.array(plannedFreeSpace).meta({ description: "Nodes that would make a replica" }),
     freeOn: z
-      .array(plannedRoom)
+      .array(plannedFreeSpace)
       .meta({ description: "Nodes that would delete theirs, once enough others are present" }),
   })
   .meta({ id: "EditPlan" });
@@ -288,8 +288,8 @@ export const clientRemoval = z
   .object({
     clientId,
     removed: z.boolean().meta({ description: "False: some of its files are left. Repeat the request" }),
-    files: wholeNumber.meta({ description: "What is left of them" }),
-    bytes: wholeNumber,
+    files: nonNegativeInt.meta({ description: "What is left of them" }),
+    bytes: nonNegativeInt,
   })
   .meta({ id: "ClientRemoval" });
 export type ClientRemoval = z.infer<typeof clientRemoval>;
@@ -298,13 +298,13 @@ export type ClientRemoval = z.infer<typeof clientRemoval>;
 export const clientEdit = z
   .strictObject({
     label: label.nullable().optional(),
-    quotaBytes: wholeNumber.positive().nullable().optional(),
+    quotaBytes: nonNegativeInt.positive().nullable().optional(),
     disabled: z.boolean().optional(),
   })
   .meta({ id: "ClientEdit" });
 export type ClientEdit = z.infer<typeof clientEdit>;
 
-const keyTerms = {
+const keySettings = {
   label: label.nullable().optional(),
   can: z.enum(["read", "add", "write"]).meta({
     description:
@@ -319,7 +319,7 @@ const keyTerms = {
 };
 
 /** The body of `POST /v1/keys`. */
-export const newKey = z.strictObject(keyTerms).meta({ id: "NewKey" });
+export const newKey = z.strictObject(keySettings).meta({ id: "NewKey" });
 export type NewKey = z.input<typeof newKey>;
 
 const keyId = z.uuidv4().meta({ description: "Stands for the client's id, and is the access key of S3" });
@@ -329,7 +329,7 @@ export const clientKey = z
   .object({
     keyId,
     label: z.string().nullable(),
-    can: keyTerms.can,
+    can: keySettings.can,
     folder: z.string(),
     endsAt: time.nullable(),
     createdAt: time,
@@ -343,10 +343,10 @@ export const clientKeys = z.object({ keys: z.array(clientKey) }).meta({ id: "Cli
 export type ClientKeys = z.infer<typeof clientKeys>;
 
 /** The answer of `POST /v1/keys`. */
-export const madeKey = clientKey
+export const createdKey = clientKey
   .extend({ secret: z.string().meta({ description: "Shown this once" }) })
   .meta({ id: "MadeKey" });
-export type MadeKey = z.infer<typeof madeKey>;
+export type MadeKey = z.infer<typeof createdKey>;
 
 /** The query of `GET /v1/records` and `GET /v1/usage`. */
 export const listQuery = z.strictObject({
@@ -375,9 +375,9 @@ export const recordPage = z
 export type RecordPage = z.infer<typeof recordPage>;
 
 const usageMembers = {
-  files: wholeNumber,
-  bytes: wholeNumber,
-  replicaBytes: wholeNumber.meta({ description: "Sum of size × wanted replicas" }),
+  files: nonNegativeInt,
+  bytes: nonNegativeInt,
+  replicaBytes: nonNegativeInt.meta({ description: "Sum of size × wanted replicas" }),
 };
 
 const folderUsage = z.object({
@@ -445,26 +445,26 @@ const nodeCondition = z.enum(["up", "down", "unknown", "away", "draining", "leav
 const membership = z.enum(["voter", "learner", "leaving"]);
 
 const consensus = z.object({
-  match: wholeNumber.meta({ description: "The last log index synced there" }),
-  applied: wholeNumber.meta({ description: "The last log index applied there" }),
+  match: nonNegativeInt.meta({ description: "The last log index synced there" }),
+  applied: nonNegativeInt.meta({ description: "The last log index applied there" }),
   role: z.enum(["follower", "pre-candidate", "candidate", "leader"]),
-  commitIndex: wholeNumber.meta({ description: "The last committed log index known there" }),
+  commitIndex: nonNegativeInt.meta({ description: "The last committed log index known there" }),
   lostPromises: z.boolean().meta({
     description:
       "Its log lost entries: until peers have refilled it, it cannot lead, and votes only for nodes that have them",
   }),
-  log: z.object({ entries: wholeNumber, bytes: wholeNumber }).meta({ description: "What its log on disk holds" }),
+  log: z.object({ entries: nonNegativeInt, bytes: nonNegativeInt }).meta({ description: "What its log on disk holds" }),
   syncs: z
     .object({ meanMs: z.number().min(0), longestMs: z.number().min(0) })
     .meta({ description: "How long the last 64 writes of its log took, their syncs included" }),
   elections: z
-    .object({ started: wholeNumber, won: wholeNumber })
+    .object({ started: nonNegativeInt, won: nonNegativeInt })
     .meta({ description: "In which it stood and which it won, since its process started" }),
-  snapshots: z.object({ serving: wholeNumber, installing: z.boolean() }).meta({
+  snapshots: z.object({ serving: nonNegativeInt, installing: z.boolean() }).meta({
     description: "Transfers of a catalog under way: to so many peers, or within the last minute; and to itself",
   }),
   queues: z
-    .object({ proposals: wholeNumber, reads: wholeNumber, unwritten: wholeNumber, unapplied: wholeNumber })
+    .object({ proposals: nonNegativeInt, reads: nonNegativeInt, unwritten: nonNegativeInt, unapplied: nonNegativeInt })
     .meta({
       description:
         "What waits there: changes and reads of its door, entries for the log's next write, committed ones for the catalog",
@@ -472,8 +472,8 @@ const consensus = z.object({
 });
 
 const followerProgress = z.object({
-  match: wholeNumber.meta({ description: "The last log index it is known to hold" }),
-  lag: wholeNumber.meta({ description: "Entries of the leader's log that it is not known to hold" }),
+  match: nonNegativeInt.meta({ description: "The last log index it is known to hold" }),
+  lag: nonNegativeInt.meta({ description: "Entries of the leader's log that it is not known to hold" }),
   state: z.enum(["probe", "replicate", "snapshot"]).meta({
     description: "It is asked where it stands, gets entries, or must pull a snapshot",
   }),
@@ -506,13 +506,13 @@ const clusterNode = z.object({
     .string()
     .nullable()
     .meta({ description: "The release that it runs; null if never heard of", example: "0.2.0" }),
-  level: wholeNumber.nullable().meta({ description: "The highest level of a group that it can follow" }),
+  level: nonNegativeInt.nullable().meta({ description: "The highest level of a group that it can follow" }),
   state: nodeState,
   condition: nodeCondition,
   replicas: z.object({
-    present: wholeNumber,
-    missing: wholeNumber.meta({ description: "It is to make them" }),
-    doomed: wholeNumber.meta({ description: "It is to delete them" }),
+    present: nonNegativeInt,
+    missing: nonNegativeInt.meta({ description: "It is to make them" }),
+    doomed: nonNegativeInt.meta({ description: "It is to delete them" }),
   }),
   raft: consensus
     .nullable()
@@ -520,9 +520,9 @@ const clusterNode = z.object({
   progress: followerProgress.nullable().meta({
     description: "How far it follows, as the leader told last; null for the leader itself, and where none has told",
   }),
-  files: wholeNumber.nullable(),
-  bytes: wholeNumber.nullable(),
-  freeBytes: wholeNumber.nullable(),
+  files: nonNegativeInt.nullable(),
+  bytes: nonNegativeInt.nullable(),
+  freeBytes: nonNegativeInt.nullable(),
   takesBytes: z.boolean().nullable().meta({
     description: "False below `minFreeBytes`, or while its catalog is installed anew: it gets no new replicas",
   }),
@@ -539,28 +539,30 @@ export const clusterStatus = z
   .object({
     cluster: z.string(),
     leader: nodeId.nullable(),
-    term: wholeNumber,
-    commitIndex: wholeNumber,
-    level: wholeNumber.meta({
+    term: nonNegativeInt,
+    commitIndex: nonNegativeInt,
+    level: nonNegativeInt.meta({
       description:
         "By which rules the group decides; raised once every node can follow, so that new fields and names are taken",
     }),
     nodes: z.array(clusterNode),
     replicas: z.object({
-      wanted: wholeNumber,
-      present: wholeNumber.meta({ description: "More than wanted while replicas change places" }),
-      missing: wholeNumber.meta({ description: "A node is to make them" }),
-      damaged: wholeNumber.meta({ description: "Of the missing ones, those found damaged or gone on their node" }),
-      away: wholeNumber.meta({ description: "Made, on nodes that are out of reach" }),
-      unplaced: wholeNumber.meta({ description: "There are too few nodes to make them on" }),
+      wanted: nonNegativeInt,
+      present: nonNegativeInt.meta({ description: "More than wanted while replicas change places" }),
+      missing: nonNegativeInt.meta({ description: "A node is to make them" }),
+      damaged: nonNegativeInt.meta({ description: "Of the missing ones, those found damaged or gone on their node" }),
+      away: nonNegativeInt.meta({ description: "Made, on nodes that are out of reach" }),
+      unplaced: nonNegativeInt.meta({ description: "There are too few nodes to make them on" }),
     }),
     formerVersions,
     files: z.object({
-      total: wholeNumber.meta({ description: "Without former versions, which all other counts include" }),
-      short: wholeNumber.meta({ description: "Fewer replicas than they want can be read" }),
-      atRisk: wholeNumber.meta({ description: "They want several replicas, and one can be read" }),
-      unreadable: wholeNumber.meta({ description: "No replica can be read" }),
-      lost: wholeNumber.meta({ description: "Of the unreadable ones, those of which no node has a replica any more" }),
+      total: nonNegativeInt.meta({ description: "Without former versions, which all other counts include" }),
+      short: nonNegativeInt.meta({ description: "Fewer replicas than they want can be read" }),
+      atRisk: nonNegativeInt.meta({ description: "They want several replicas, and one can be read" }),
+      unreadable: nonNegativeInt.meta({ description: "No replica can be read" }),
+      lost: nonNegativeInt.meta({
+        description: "Of the unreadable ones, those of which no node has a replica any more",
+      }),
       isExact: z.boolean().meta({
         description: "False while the files of a node that went away or came back are still being counted",
       }),
@@ -577,7 +579,7 @@ export const clusterStatus = z
   .meta({ id: "ClusterStatus" });
 export type ClusterStatusJson = z.infer<typeof clusterStatus>;
 
-const answerRate = z.object({
+const requestRate = z.object({
   perSecond: z.number().min(0),
   medianMs: z.number().min(0).nullable().meta({ description: "Null where no request was answered" }),
   p99Ms: z.number().min(0).nullable().meta({ description: "99 of 100 were answered within it" }),
@@ -591,15 +593,15 @@ export const trafficQuery = z.strictObject({
 /** The answer of `GET /v1/cluster/traffic`. */
 export const clusterTraffic = z
   .object({
-    everyMs: wholeNumber.meta({ description: "How long after one sample the next is made" }),
+    everyMs: nonNegativeInt.meta({ description: "How long after one sample the next is made" }),
     samples: z
       .array(
         z.object({
           at: time,
-          deposits: answerRate.meta({
+          deposits: requestRate.meta({
             description: "From the request to its answer, without the time in which bytes were awaited from the client",
           }),
-          retrievals: answerRate.meta({ description: "From the request to the first bytes of the answer" }),
+          retrievals: requestRate.meta({ description: "From the request to the first bytes of the answer" }),
         }),
       )
       .meta({ description: "The oldest first" }),
@@ -635,21 +637,27 @@ export type NodeStateJson = z.infer<typeof nodeStateChange>;
 /** The data of a `repair` event: what is lacking over all files. */
 export const repairProgress = z
   .object({
-    missing: wholeNumber,
-    damaged: wholeNumber,
-    away: wholeNumber,
-    unplaced: wholeNumber,
-    short: wholeNumber,
-    atRisk: wholeNumber,
-    unreadable: wholeNumber,
-    lost: wholeNumber,
+    missing: nonNegativeInt,
+    damaged: nonNegativeInt,
+    away: nonNegativeInt,
+    unplaced: nonNegativeInt,
+    short: nonNegativeInt,
+    atRisk: nonNegativeInt,
+    unreadable: nonNegativeInt,
+    lost: nonNegativeInt,
   })
   .meta({ id: "RepairProgress", description: "As `replicas` and `files` of the cluster's status" });
 export type RepairProgress = z.infer<typeof repairProgress>;
 
 /** The data of an `emptying` event: what a node that is drained, leaves or is away still has. */
 export const emptying = z
-  .object({ id: nodeId, condition: nodeCondition, present: wholeNumber, missing: wholeNumber, doomed: wholeNumber })
+  .object({
+    id: nodeId,
+    condition: nodeCondition,
+    present: nonNegativeInt,
+    missing: nonNegativeInt,
+    doomed: nonNegativeInt,
+  })
   .meta({ id: "Emptying" });
 export type EmptyingJson = z.infer<typeof emptying>;
 
@@ -657,10 +665,10 @@ export type EmptyingJson = z.infer<typeof emptying>;
 export const fileProgress = z
   .object({
     name: z.string(),
-    version: wholeNumber,
+    version: nonNegativeInt,
     replicas: z.int().min(1).meta({ description: "How many are wanted" }),
-    present: wholeNumber,
-    missing: wholeNumber,
+    present: nonNegativeInt,
+    missing: nonNegativeInt,
     state: fileState,
   })
   .meta({ id: "FileProgress" });
@@ -671,14 +679,14 @@ export const moveLeadershipRequest = z.strictObject({ to: newNodeId }).meta({ id
 export type MoveLeadershipRequest = z.infer<typeof moveLeadershipRequest>;
 
 /** The answer of `POST /v1/cluster/leader`, and the data of a `leader` event. */
-export const leadership = z.object({ leader: nodeId.nullable(), term: wholeNumber }).meta({ id: "Leadership" });
+export const leadership = z.object({ leader: nodeId.nullable(), term: nonNegativeInt }).meta({ id: "Leadership" });
 export type Leadership = z.infer<typeof leadership>;
 
 /** The answer of `POST /v1/cluster/level`. */
-export const groupLevel = z
+export const clusterLevel = z
   .object({ level: z.int().min(1).meta({ description: "By whose rules the group decides now" }) })
   .meta({ id: "GroupLevel" });
-export type GroupLevel = z.infer<typeof groupLevel>;
+export type GroupLevel = z.infer<typeof clusterLevel>;
 
 /** The answer of `/livez`. */
 export const liveness = z

@@ -28,8 +28,8 @@ export function bytes(value: number): string {
 }
 
 /** `0.42` becomes `42 %`. */
-export function percent(share: number): string {
-  return number(Math.floor(share * 100) / 100, { style: "percent" });
+export function percent(fraction: number): string {
+  return number(Math.floor(fraction * 100) / 100, { style: "percent" });
 }
 
 /** Three digits at most, whatever the size. */

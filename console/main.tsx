@@ -6,12 +6,12 @@ import "./style/cluster.css";
 import "./style/files.css";
 import "./style/access.css";
 import { render } from "preact";
-import { Frame } from "./frame/frame.tsx";
+import { App } from "./frame/frame.tsx";
 import { followCluster } from "./state/cluster.ts";
 import { removeOldDownloads } from "./state/download.ts";
 
 // Where the console begins: one page, which follows the cluster as long as it is open.
 followCluster();
 void removeOldDownloads();
-const place = document.getElementById("console");
-if (place !== null) render(<Frame />, place);
+const root = document.getElementById("console");
+if (root !== null) render(<App />, root);

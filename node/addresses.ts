@@ -1,7 +1,7 @@
 /** The settings that say where a port of a node is reached by others, and where the node listens, if that differs. */
 import { isIPv6 } from "node:net";
 import { z } from "zod";
-import { addressText, isEveryAddress } from "./base/addresses.ts";
+import { formatAddress, isWildcardAddress } from "./base/addresses.ts";
 import type { Address } from "./catalog/types.ts";
 
 const host = z
@@ -20,7 +20,7 @@ export const portSettings = z
     port,
     listen: z.strictObject({ host: host.optional(), port: port.optional() }).optional(),
   })
-  .refine(({ host: told, listen }) => listen === undefined || !isEveryAddress(told), {
+  .refine(({ host: advertised, listen }) => listen === undefined || !isWildcardAddress(advertised), {
     path: ["host"],
     message:
       "nothing can be reached at an address that means all of them: name this machine here, and keep that in listen",
@@ -28,12 +28,12 @@ export const portSettings = z
 export type PortSettings = z.infer<typeof portSettings>;
 
 /** Where others reach it. */
-export function reachedAt({ host: name, port: number }: PortSettings): Address {
+export function advertisedAddress({ host: name, port: number }: PortSettings): Address {
   return { host: name, port: number };
 }
 
 /** Where the node listens. */
-export function listensAt({ host: name, port: number, listen }: PortSettings): Address {
+export function listenAddress({ host: name, port: number, listen }: PortSettings): Address {
   return { host: listen?.host ?? name, port: listen?.port ?? number };
 }
 
@@ -41,10 +41,13 @@ export function listensAt({ host: name, port: number, listen }: PortSettings): A
  * What a node's configuration tells others that is of no use to them; it worked before `listen` existed, and still does.
  * Clients find S3 under the name by which they reached the node.
  */
-export function uselessAddresses({ api, peer }: Readonly<Record<"api" | "peer", PortSettings>>): readonly string[] {
+export function wildcardAddressWarnings({
+  api,
+  peer,
+}: Readonly<Record<"api" | "peer", PortSettings>>): readonly string[] {
   return Object.entries({ api, peer }).flatMap(([name, settings]) => {
-    if (!isEveryAddress(settings.host)) return [];
+    if (!isWildcardAddress(settings.host)) return [];
     const advice = `write this machine's name or address into ${name}.host, and "listen": { "host": "${settings.host}" } beside it`;
-    return [`others are told to find ${name} at ${addressText(settings)}, which leads each to itself: ${advice}`];
+    return [`others are told to find ${name} at ${formatAddress(settings)}, which leads each to itself: ${advice}`];
   });
 }

@@ -1,5 +1,5 @@
 import type { Server } from "node:tls";
-import { type Clock, repeatedly } from "./base/clock.ts";
+import { type Clock, repeatEvery } from "./base/clock.ts";
 import { hasCode } from "./base/errors.ts";
 import type { Logger } from "./base/logger.ts";
 import { type Metrics, meterOf } from "./base/metrics.ts";
@@ -13,7 +13,7 @@ import {
 } from "./certificate.ts";
 
 /** Two small files are read again and compared: so it does not matter whether they are renamed, linked or written over. */
-const lookEveryMs = 5000;
+const reloadEveryMs = 5000;
 const dayMs = 86_400_000;
 
 /**
@@ -25,44 +25,46 @@ function warnBeforeMs({ lifetimeMs }: Certificate): number {
 }
 
 /** Registers the metrics of the certificate; they have no samples without TLS. */
-export function showCertificate(metrics: Metrics, watch: CertificateWatch | undefined): void {
-  const show = (name: string, help: string, msOf: (certificate: Certificate) => number): void =>
-    meterOf(metrics).showEach(name, help, [], () => (watch === undefined ? [] : [[{}, msOf(watch.current) / 1000]]));
-  show(
+export function registerCertificateMetrics(metrics: Metrics, watcher: CertificateWatcher | undefined): void {
+  const registerGauge = (name: string, help: string, msOf: (certificate: Certificate) => number): void =>
+    meterOf(metrics).labeledGauge(name, help, [], () =>
+      watcher === undefined ? [] : [[{}, msOf(watcher.current) / 1000]],
+    );
+  registerGauge(
     "deposito_tls_certificate_ends_seconds",
     "When the certificate of this node's ports ends, in seconds since 1970",
-    ({ endsAt }) => endsAt.getTime(),
+    ({ expiresAt }) => expiresAt.getTime(),
   );
-  show(
+  registerGauge(
     "deposito_tls_certificate_lifetime_seconds",
     "How long that certificate is valid in all",
     ({ lifetimeMs }) => lifetimeMs,
   );
 }
 
-export interface CertificateWatchOptions {
+export interface CertificateWatcherOptions {
   readonly files: CertificateFiles;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** The certificate of a node's doors. Renewed files take effect while connections go on; what cannot be used changes nothing. */
-export class CertificateWatch {
-  readonly #options: CertificateWatchOptions;
+export class CertificateWatcher {
+  readonly #options: CertificateWatcherOptions;
   readonly #servers = new Set<Server>();
   #current: Certificate;
   /** What was found last and is of no use. */
-  #refused: CertificatePair | undefined;
+  #rejectedPair: CertificatePair | undefined;
   #isUnreadable = false;
   #warnedMs = Number.NEGATIVE_INFINITY;
   readonly #stop: () => void;
 
   /** @throws {DepositoError} `config-invalid` when the files cannot be used. */
-  constructor(options: CertificateWatchOptions) {
+  constructor(options: CertificateWatcherOptions) {
     this.#options = options;
     this.#current = readCertificate(options.files);
-    this.#warnOfEnd();
-    this.#stop = repeatedly(options.clock, lookEveryMs, () => this.look());
+    this.#warnOfExpiry();
+    this.#stop = repeatEvery(options.clock, reloadEveryMs, () => this.reload());
   }
 
   get current(): Certificate {
@@ -70,7 +72,7 @@ export class CertificateWatch {
   }
 
   /** Gives the server this certificate, and each later one until it closes. */
-  serve<S extends Server>(server: S): S {
+  attach<S extends Server>(server: S): S {
     const { cert, key } = this.#current;
     server.setSecureContext({ cert, key });
     this.#servers.add(server);
@@ -83,38 +85,38 @@ export class CertificateWatch {
   }
 
   /** Reads the files again. */
-  look(): void {
+  reload(): void {
     const { files, logger } = this.#options;
     let found: CertificatePair | undefined;
     try {
       found = readPair(files);
-      if (!isSame(found, this.#current) && !isSame(found, this.#refused)) this.#take(checkPair(found, files));
+      if (!isSame(found, this.#current) && !isSame(found, this.#rejectedPair)) this.#install(checkPair(found, files));
     } catch (error) {
       if (!hasCode(error, "config-invalid")) throw error;
       if (found !== undefined || !this.#isUnreadable)
         logger.warn(`the former certificate stays in use, because the new one cannot be: ${error.message}`);
-      this.#refused = found;
+      this.#rejectedPair = found;
     }
     this.#isUnreadable = found === undefined;
-    this.#warnOfEnd();
+    this.#warnOfExpiry();
   }
 
-  #take(found: Certificate): void {
-    const { cert, key, endsAt } = found;
+  #install(found: Certificate): void {
+    const { cert, key, expiresAt } = found;
     for (const server of this.#servers) server.setSecureContext({ cert, key });
     this.#current = found;
     this.#warnedMs = Number.NEGATIVE_INFINITY;
-    this.#options.logger.info({ ends: endsAt }, "new connections get the renewed certificate");
+    this.#options.logger.info({ ends: expiresAt }, "new connections get the renewed certificate");
   }
 
-  #warnOfEnd(): void {
+  #warnOfExpiry(): void {
     const { clock, logger, files } = this.#options;
-    const leftMs = this.#current.endsAt.getTime() - clock.wallMs();
+    const remainingMs = this.#current.expiresAt.getTime() - clock.wallMs();
     const nowMs = clock.monotonicMs();
-    if (leftMs > warnBeforeMs(this.#current) || nowMs - this.#warnedMs < dayMs) return;
+    if (remainingMs > warnBeforeMs(this.#current) || nowMs - this.#warnedMs < dayMs) return;
     this.#warnedMs = nowMs;
-    const ends = this.#current.endsAt.toISOString();
-    if (leftMs > 0) logger.warn(`the certificate in ${files.certificate} ends at ${ends}: renew it`);
+    const ends = this.#current.expiresAt.toISOString();
+    if (remainingMs > 0) logger.warn(`the certificate in ${files.certificate} ends at ${ends}: renew it`);
     else
       logger.error(
         `the certificate in ${files.certificate} has ended at ${ends}, so clients refuse this node: renew it`,

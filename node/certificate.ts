@@ -18,7 +18,7 @@ export interface CertificatePair {
 /** What a server proves its name with. */
 export interface Certificate extends CertificatePair {
   /** Clients refuse it from then on. */
-  readonly endsAt: Date;
+  readonly expiresAt: Date;
   readonly lifetimeMs: number;
 }
 
@@ -34,12 +34,12 @@ export function readPair({ certificate, key }: CertificateFiles): CertificatePai
 
 /** @throws {DepositoError} `config-invalid` */
 export function checkPair({ cert, key }: CertificatePair, files: CertificateFiles): Certificate {
-  const [own, ...others] = certificatesIn(cert, files.certificate);
-  const secret = keyIn(key, files.key);
-  if (!own.checkPrivateKey(secret)) {
-    const isLater = others.some((each) => each.checkPrivateKey(secret));
-    throw invalid(
-      isLater
+  const [leaf, ...chain] = parseCertificates(cert, files.certificate);
+  const privateKey = parsePrivateKey(key, files.key);
+  if (!leaf.checkPrivateKey(privateKey)) {
+    const isKeyOfChain = chain.some((certificate) => certificate.checkPrivateKey(privateKey));
+    throw configError(
+      isKeyOfChain
         ? `${files.certificate} must begin with the server's own certificate, and its chain must come after it`
         : `the key in ${files.key} belongs to another certificate than the one in ${files.certificate}`,
     );
@@ -47,43 +47,48 @@ export function checkPair({ cert, key }: CertificatePair, files: CertificateFile
   try {
     createSecureContext({ cert, key });
   } catch (error) {
-    throw invalid(`${files.certificate} is of no use: ${(error as Error).message}`, error);
+    throw configError(`${files.certificate} is of no use: ${(error as Error).message}`, error);
   }
-  return { cert, key, endsAt: own.validToDate, lifetimeMs: own.validToDate.getTime() - own.validFromDate.getTime() };
+  return {
+    cert,
+    key,
+    expiresAt: leaf.validToDate,
+    lifetimeMs: leaf.validToDate.getTime() - leaf.validFromDate.getTime(),
+  };
 }
 
 const certificateBlocks = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*-----END [^-]*-----/g;
 
 /** The server's own one is the first. */
-function certificatesIn(pem: string, path: string): readonly [X509Certificate, ...X509Certificate[]] {
-  let found: readonly X509Certificate[];
+function parseCertificates(pem: string, path: string): readonly [X509Certificate, ...X509Certificate[]] {
+  let certificates: readonly X509Certificate[];
   try {
-    found = (pem.match(certificateBlocks) ?? []).map((block) => new X509Certificate(block));
+    certificates = (pem.match(certificateBlocks) ?? []).map((block) => new X509Certificate(block));
   } catch (error) {
-    throw invalid(`a certificate in ${path} is damaged`, error);
+    throw configError(`a certificate in ${path} is damaged`, error);
   }
-  const [own, ...others] = found;
-  if (own !== undefined) return [own, ...others];
-  throw invalid(
+  const [leaf, ...chain] = certificates;
+  if (leaf !== undefined) return [leaf, ...chain];
+  throw configError(
     pem.includes("PRIVATE KEY-----")
       ? `${path} has a key, where the certificate belongs`
       : `${path} has no whole certificate in PEM; from a .der or .cer file, openssl x509 -inform der -in FILE makes one`,
   );
 }
 
-function keyIn(pem: string, path: string): KeyObject {
+function parsePrivateKey(pem: string, path: string): KeyObject {
   if (pem.includes("ENCRYPTED"))
-    throw invalid(
+    throw configError(
       `the key in ${path} is encrypted, and a node that starts has no password: write it without one, with ` +
         `openssl pkey -in ${path} -out FILE, readable by the node's account alone`,
     );
   try {
     return createPrivateKey(pem);
   } catch (error) {
-    throw invalid(`${path} has no whole key in PEM`, error);
+    throw configError(`${path} has no whole key in PEM`, error);
   }
 }
 
-function invalid(message: string, cause?: unknown): DepositoError {
+function configError(message: string, cause?: unknown): DepositoError {
   return new DepositoError("config-invalid", message, { cause });
 }

@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
-import { listensAt, portSettings, reachedAt, uselessAddresses } from "./addresses.ts";
-import { addressText } from "./base/addresses.ts";
+import { advertisedAddress, listenAddress, portSettings, wildcardAddressWarnings } from "./addresses.ts";
+import { formatAddress } from "./base/addresses.ts";
 import { DepositoError } from "./base/errors.ts";
 import { type NodeId, parseNodeId } from "./base/ids.ts";
 import { defaultMinFreeBytes } from "./base/settings.ts";
@@ -112,22 +112,25 @@ const schema = z.strictObject({
 });
 
 /** What can be read of a file, however much else of it is wrong. */
-const legible = z.object({ nodes: z.array(node.nullable().catch(null)).catch([]), raft: raft.nullable().catch(null) });
+const lenientSchema = z.object({
+  nodes: z.array(node.nullable().catch(null)).catch([]),
+  raft: raft.nullable().catch(null),
+});
 
 /** Settings that are right alone, and do not go together. */
-function contradictionsIn(parsed: unknown): readonly z.core.$ZodIssue[] {
+function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
   const found: z.core.$ZodIssue[] = [];
   const report = (path: PropertyKey[], message: string) =>
     void found.push({ code: "custom", path, message, input: undefined });
-  const { nodes, raft: times } = legible.safeParse(parsed).data ?? { nodes: [], raft: null };
+  const { nodes, raft: raftSettings } = lenientSchema.safeParse(parsed).data ?? { nodes: [], raft: null };
   if (nodes.length > 0 && nodes.every((each) => each?.role === "storage"))
     report(["nodes"], "needs at least one voter");
-  if (times !== null && times.electionTimeoutMs < 3 * times.heartbeatMs)
+  if (raftSettings !== null && raftSettings.electionTimeoutMs < 3 * raftSettings.heartbeatMs)
     report(["raft", "electionTimeoutMs"], "must be at least three times raft.heartbeatMs");
   const seen = new Map<string, string>();
-  const isTaken = (path: PropertyKey[], kind: string, value: string): boolean => {
+  const checkDuplicate = (path: PropertyKey[], kind: string, value: string): boolean => {
     const earlier = seen.get(`${kind} ${value}`);
-    if (earlier === undefined) seen.set(`${kind} ${value}`, pathText(path));
+    if (earlier === undefined) seen.set(`${kind} ${value}`, formatPath(path));
     else report(path, `${value} is also ${earlier}`);
     return earlier !== undefined;
   };
@@ -135,12 +138,13 @@ function contradictionsIn(parsed: unknown): readonly z.core.$ZodIssue[] {
     if (each === null) continue;
     const { id, api, peer, s3, dataDir } = each;
     const path = ["nodes", index];
-    isTaken([...path, "id"], "id", id);
+    checkDuplicate([...path, "id"], "id", id);
     // Directories are compared by name within one host; the lock finds two names of the same one.
-    isTaken([...path, "dataDir"], `directory of ${peer.host}`, dataDir);
+    checkDuplicate([...path, "dataDir"], `directory of ${peer.host}`, dataDir);
     for (const [name, port] of Object.entries({ api, peer, s3 })) {
-      if (port === undefined || isTaken([...path, name], "address", addressText(reachedAt(port)))) continue;
-      isTaken([...path, name, "listen"], `port of ${id}`, addressText(listensAt(port)));
+      if (port === undefined || checkDuplicate([...path, name], "address", formatAddress(advertisedAddress(port))))
+        continue;
+      checkDuplicate([...path, name, "listen"], `port of ${id}`, formatAddress(listenAddress(port)));
     }
   }
   return found;
@@ -175,9 +179,9 @@ export function readConfig(
 ): { readonly config: Config } | { readonly problems: readonly string[] } {
   const parsed = withOverrides(readJsonFile(path), environment);
   const { data, error } = schema.safeParse(parsed);
-  const issues = [...(error?.issues ?? []), ...contradictionsIn(parsed)];
+  const issues = [...(error?.issues ?? []), ...findConflicts(parsed)];
   if (data === undefined || issues.length > 0)
-    return { problems: issues.flatMap((issue) => problemsOf(issue, environment)) };
+    return { problems: issues.flatMap((issue) => describeIssue(issue, environment)) };
   const folder = dirname(resolve(path));
   const nodes = data.nodes.map((each) => ({ ...each, dataDir: resolve(folder, each.dataDir) }));
   const auditLog = data.auditLog && resolve(folder, data.auditLog);
@@ -194,17 +198,19 @@ function openRegistrationWarning(
   { registration }: Pick<Config, "registration">,
   { api }: Pick<NodeConfig, "api">,
 ): string | undefined {
-  const exposed = [reachedAt(api), listensAt(api)].find(({ host }) => !isLoopback(host));
+  const exposed = [advertisedAddress(api), listenAddress(api)].find(({ host }) => !isLoopback(host));
   if (registration !== "open" || exposed === undefined) return undefined;
   return (
-    `registration is open: anyone who can reach ${addressText(exposed)} can create a client, and store, publish and ` +
+    `registration is open: anyone who can reach ${formatAddress(exposed)} can create a client, and store, publish and ` +
     `lock files. Set "registration": "admin" in the configuration`
   );
 }
 
 /** What a node logs at its start about settings that are valid but probably unintended. */
-export function startWarnings(config: Config, own: NodeConfig): readonly string[] {
-  return [...uselessAddresses(own), openRegistrationWarning(config, own)].filter((text) => text !== undefined);
+export function startupWarnings(config: Config, nodeConfig: NodeConfig): readonly string[] {
+  return [...wildcardAddressWarnings(nodeConfig), openRegistrationWarning(config, nodeConfig)].filter(
+    (text) => text !== undefined,
+  );
 }
 
 function withOverrides(parsed: unknown, environment: NodeJS.ProcessEnv): unknown {
@@ -218,13 +224,13 @@ function withOverrides(parsed: unknown, environment: NodeJS.ProcessEnv): unknown
   return overridden;
 }
 
-function problemsOf(issue: z.core.$ZodIssue, environment: NodeJS.ProcessEnv): readonly string[] {
+function describeIssue(issue: z.core.$ZodIssue, environment: NodeJS.ProcessEnv): readonly string[] {
   if (issue.code === "unrecognized_keys")
     return issue.keys.map((key) => {
-      const known = knownKeys().find((each) => each !== key && plainKey(each) === plainKey(key));
-      return `${pathText([...issue.path, key])}: unknown key${known === undefined ? "" : `; it is written ${known}`}`;
+      const known = knownKeys().find((each) => each !== key && normalizeKey(each) === normalizeKey(key));
+      return `${formatPath([...issue.path, key])}: unknown key${known === undefined ? "" : `; it is written ${known}`}`;
     });
-  const path = pathText(issue.path);
+  const path = formatPath(issue.path);
   const variable = Object.entries(secretVariables).find(([, key]) => key === path)?.[0];
   const isMissing = issue.code === "invalid_type" && issue.message.endsWith("received undefined");
   if (isMissing && variable !== undefined)
@@ -245,12 +251,12 @@ function knownKeys(): readonly string[] {
 }
 
 /** `grace_ms` and `GraceMS` mean `graceMs`. */
-function plainKey(key: string): string {
+function normalizeKey(key: string): string {
   return key.replace(/[\s_-]/g, "").toLowerCase();
 }
 
 /** `nodes[0].api.port`, as a person would write it. */
-function pathText(path: readonly PropertyKey[]): string {
+function formatPath(path: readonly PropertyKey[]): string {
   const text = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`)).join("");
   return text.replace(/^\./, "") || "(file)";
 }

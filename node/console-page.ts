@@ -4,7 +4,7 @@ import { extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import mimeTypes from "mime-types";
-import { unknownType } from "./base/media-type.ts";
+import { defaultMediaType } from "./base/media-type.ts";
 import type { PageFile, PageFiles } from "./door/http/page-files.ts";
 
 /** Where `scripts/build-console.ts` puts the page; beside this code, in the repository and in the package. */
@@ -14,31 +14,33 @@ const pageFolder = join(import.meta.dirname, "..", "console", "page");
  * The built console, read at the first request and kept, so that a start does not wait for it. While it is missing,
  * each request looks again, because `npm start` builds it while the nodes start.
  */
-export function consolePage(folder = pageFolder): () => Promise<PageFiles | undefined> {
+export function createConsoleLoader(folder = pageFolder): () => Promise<PageFiles | undefined> {
   let reading: Promise<PageFiles | undefined> | undefined;
   return async () => {
-    const own = (reading ??= readPage(folder));
+    const attempt = (reading ??= readPage(folder));
     let files: PageFiles | undefined;
     try {
-      files = await own;
+      files = await attempt;
       return files;
     } finally {
       // A failure is not kept either: it may have been a lack of descriptors.
-      if (files === undefined && reading === own) reading = undefined;
+      if (files === undefined && reading === attempt) reading = undefined;
     }
   };
 }
 
 async function readPage(folder: string): Promise<PageFiles | undefined> {
   try {
-    const names = await readdir(folder, { recursive: true, withFileTypes: true });
+    const entries = await readdir(folder, { recursive: true, withFileTypes: true });
     // Files without an ending are the build's own notes.
-    const paths = names
-      .filter((each) => each.isFile() && extname(each.name) !== "")
-      .map((each) => join(each.parentPath, each.name));
+    const paths = entries
+      .filter((entry) => entry.isFile() && extname(entry.name) !== "")
+      .map((entry) => join(entry.parentPath, entry.name));
     return new Map(
       await Promise.all(
-        paths.map(async (path) => [path.slice(folder.length + 1).replaceAll("\\", "/"), await readPart(path)] as const),
+        paths.map(
+          async (path) => [path.slice(folder.length + 1).replaceAll("\\", "/"), await readPageFile(path)] as const,
+        ),
       ),
     );
   } catch (error) {
@@ -47,10 +49,10 @@ async function readPage(folder: string): Promise<PageFiles | undefined> {
   }
 }
 
-async function readPart(path: string): Promise<PageFile> {
+async function readPageFile(path: string): Promise<PageFile> {
   const bytes = await readFile(path);
   return {
-    contentType: mimeTypes.contentType(extname(path)) || unknownType,
+    contentType: mimeTypes.contentType(extname(path)) || defaultMediaType,
     bytes,
     gzipped: await promisify(gzip)(bytes, { level: 9 }),
     etag: `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 22)}"`,

@@ -1,9 +1,9 @@
-import { type Chance, systemChance } from "./base/chance.ts";
+import { type RandomSource, systemRandom } from "./base/chance.ts";
 import { type Clock, systemClock } from "./base/clock.ts";
 import { createProcessMetrics, type Metrics } from "./base/metrics.ts";
-import { defaultKeeping, defaultRecentBytes, type KeepingPace } from "./base/settings.ts";
+import { defaultBlobCacheBytes, defaultGcSettings, type GcSettings } from "./base/settings.ts";
 import { currentLevel } from "./catalog/level.ts";
-import { defaultTuning, type ReplicationTuning, type ReplicationWitness } from "./consensus/options.ts";
+import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "./consensus/options.ts";
 import { type Network, systemNetwork } from "./network.ts";
 import { type SegmentTuning, segmentTuningFor } from "./storage/blobs/segment-tuning.ts";
 import type { StorageDisk } from "./storage/disk.ts";
@@ -16,7 +16,7 @@ import { systemDisk } from "./storage/system/system-disk.ts";
  */
 export interface Environment {
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly random: RandomSource;
   readonly network: Network;
   readonly disk: StorageDisk;
   readonly newMetrics: () => Metrics;
@@ -25,24 +25,24 @@ export interface Environment {
   readonly tuning: ReplicationTuning;
   /** Only what differs from the usual. */
   readonly storage: Partial<StorageTuning>;
-  readonly keeping: KeepingPace;
-  readonly recentBytes: number;
+  readonly gcSettings: GcSettings;
+  readonly blobCacheBytes: number;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
-  readonly witness: ReplicationWitness | undefined;
+  readonly witness: ReplicationObserver | undefined;
 }
 
 /** The machine that the process runs on. */
 export const systemEnvironment: Environment = {
   clock: systemClock,
-  chance: systemChance,
+  random: systemRandom,
   network: systemNetwork,
   disk: systemDisk,
   newMetrics: createProcessMetrics,
   level: currentLevel,
   tuning: defaultTuning,
   storage: {},
-  keeping: defaultKeeping,
-  recentBytes: defaultRecentBytes,
+  gcSettings: defaultGcSettings,
+  blobCacheBytes: defaultBlobCacheBytes,
   segments: segmentTuningFor,
   witness: undefined,
 };

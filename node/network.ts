@@ -1,64 +1,64 @@
 import type { Server } from "node:http";
 import type { Logger } from "./base/logger.ts";
 import type { Address } from "./catalog/types.ts";
-import { consolePage } from "./console-page.ts";
+import { createConsoleLoader } from "./console-page.ts";
 import type { ApiOptions } from "./door/context.ts";
 import { createApi } from "./door/http/api.ts";
-import { createWaitingRoom, type WaitingRoomOptions } from "./door/http/waiting-room.ts";
-import { createS3Door } from "./door/s3/door.ts";
+import { createStartupServer, type StartupServerOptions } from "./door/http/waiting-room.ts";
+import { createS3Server } from "./door/s3/door.ts";
 import type { S3Options } from "./door/s3/exchange.ts";
 import { closeServer, listen } from "./listen.ts";
 import type { PeerStreamsOptions } from "./peers/outgoing-stream.ts";
 import { createPeerClient, type PeerClientOptions } from "./peers/peer-client.ts";
 import { createPeerPort, type PeerPortOptions } from "./peers/peer-port.ts";
-import { type AcceptingPeerStreams, DialedPeerStreams } from "./peers/peer-streams.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "./peers/peer-streams.ts";
 import type { PeerClient } from "./peers/types.ts";
 
-/** Accepts nothing new; resolves when everything under way has ended, or was cut off after `withinMs`. */
-export type Closing = (withinMs: number) => Promise<void>;
+/** Accepts nothing new; resolves when everything under way has ended, or was cut off after `timeoutMs`. */
+export type CloseServer = (timeoutMs: number) => Promise<void>;
 
 /** The injected network of a node. */
 export interface Network {
   /**
    * Answers clients and operators with the reasons why the node does not serve yet. @throws {DepositoError} like
-   * `openDoor`.
+   * `openHttpApi`.
    */
-  openWaitingRoom(at: Address, options: WaitingRoomOptions): Promise<Closing>;
+  openStartupServer(address: Address, options: StartupServerOptions): Promise<CloseServer>;
   /** Answers peers from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
-  openPeerPort(at: Address, options: PeerPortOptions): Promise<Closing>;
+  openPeerPort(address: Address, options: PeerPortOptions): Promise<CloseServer>;
   /** Answers clients and operators from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
-  openDoor(at: Address, options: ApiOptions): Promise<Closing>;
+  openHttpApi(address: Address, options: ApiOptions): Promise<CloseServer>;
   /** Answers programs that speak S3 from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
-  openS3Door(at: Address, options: S3Options): Promise<Closing>;
+  openS3Api(address: Address, options: S3Options): Promise<CloseServer>;
   peerClient(options: PeerClientOptions): PeerClient;
   peerStreams(options: PeerStreamsOptions): AcceptingPeerStreams;
 }
 
-const pages = { consolePage: consolePage() };
+const pages = { consolePage: createConsoleLoader() };
 
 /** HTTP for clients, and the wire of `peers/` between nodes. */
 export const systemNetwork: Network = {
-  openWaitingRoom: (at, options) =>
-    open(createWaitingRoom({ ...options, ...pages }), at, "the API port", options.logger),
-  openPeerPort: async (at, options) => {
+  openStartupServer: (address, options) =>
+    open(createStartupServer({ ...options, ...pages }), address, "the API port", options.logger),
+  openPeerPort: async (address, options) => {
     const { server, close } = createPeerPort(options);
-    await listen(server, at, "the peer port", options.logger);
+    await listen(server, address, "the peer port", options.logger);
     return close;
   },
-  openDoor: async (at, options) => {
-    const { server, endStreams } = createApi({ ...options, ...pages });
-    const close = await open(server, at, "the API port", options.logger);
-    return (withinMs) => {
-      endStreams();
-      return close(withinMs);
+  openHttpApi: async (address, options) => {
+    const { server, closeStreams } = createApi({ ...options, ...pages });
+    const close = await open(server, address, "the API port", options.logger);
+    return (timeoutMs) => {
+      closeStreams();
+      return close(timeoutMs);
     };
   },
-  openS3Door: (at, options) => open(createS3Door(options), at, "the S3 port", options.logger),
+  openS3Api: (address, options) => open(createS3Server(options), address, "the S3 port", options.logger),
   peerClient: (options) => createPeerClient(options),
-  peerStreams: (options) => new DialedPeerStreams(options),
+  peerStreams: (options) => new SocketPeerStreams(options),
 };
 
-async function open(server: Server, at: Address, what: string, logger: Logger): Promise<Closing> {
-  await listen(server, at, what, logger);
-  return (withinMs) => closeServer(server, withinMs);
+async function open(server: Server, address: Address, portName: string, logger: Logger): Promise<CloseServer> {
+  await listen(server, address, portName, logger);
+  return (timeoutMs) => closeServer(server, timeoutMs);
 }

@@ -1,21 +1,21 @@
 import type { NodeId } from "./base/ids.ts";
 import type { Logger } from "./base/logger.ts";
 import type { Metrics } from "./base/metrics.ts";
-import type { MemberFacts } from "./catalog/types.ts";
-import type { CertificateWatch } from "./certificate-watch.ts";
+import type { MemberInfo } from "./catalog/types.ts";
+import type { CertificateWatcher } from "./certificate-watch.ts";
 import type { Config, NodeConfig } from "./config.ts";
-import type { Successor } from "./consensus/catalog-fetch.ts";
-import type { FirstCatalog } from "./consensus/first-catalog.ts";
+import type { CatalogReplacement } from "./consensus/catalog-fetch.ts";
+import type { InitialCatalogPull } from "./consensus/first-catalog.ts";
 import type { ReplicatedCatalog } from "./consensus/replicated-catalog.ts";
-import type { DoorTally } from "./depot/door-tally.ts";
+import type { RequestLatencies } from "./depot/door-tally.ts";
 import type { Environment } from "./environment.ts";
-import type { Closing } from "./network.ts";
+import type { CloseServer } from "./network.ts";
 import type { Hello } from "./peers/calls/hello.ts";
-import type { GroupSecrets } from "./peers/encryption.ts";
+import type { ClusterSecrets } from "./peers/encryption.ts";
 import type { PeerPortOptions } from "./peers/peer-port.ts";
-import type { OwnProgress } from "./storage/scrub-file.ts";
+import type { ScanProgressStore } from "./storage/scrub-file.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "./storage/types.ts";
-import type { UploadFiles } from "./storage/uploads/upload-files.ts";
+import type { UploadStore } from "./storage/uploads/upload-files.ts";
 import type { ClientTraffic } from "./upkeep/client-traffic.ts";
 import type { BlobHolder } from "./upkeep/disk/blob-holder.ts";
 
@@ -31,67 +31,67 @@ export interface NodeOptions {
 }
 
 /** What one run of the node leaves to the next. */
-export interface BetweenRuns {
+export interface CarryOver {
   /** Ends what answers clients until the next run does. */
-  closeRoom: Closing | undefined;
+  closeStartupServer: CloseServer | undefined;
   /** Whether the next run begins on a catalog that took the place of the present one. */
-  hasReplaced: boolean;
+  hasReplacedCatalog: boolean;
   /** What the doors prove their name with; undefined: they speak HTTP without TLS. */
-  readonly certificate: CertificateWatch | undefined;
+  readonly certificate: CertificateWatcher | undefined;
 }
 
 /** Parts that are created later than the parts that use them. */
-export interface LateParts {
+export interface LateBindings {
   /** What this node waits for before it belongs to a group. */
-  waitsFor: string | undefined;
+  waitReason: string | undefined;
   /** This node's introduction to others. */
   hello: (() => Hello) | undefined;
   replicated: ReplicatedCatalog | undefined;
   /** The members of the group; undefined while this node has no catalog. */
-  members: (() => readonly MemberFacts[]) | undefined;
+  members: (() => readonly MemberInfo[]) | undefined;
   services: ReturnType<PeerPortOptions["services"]>;
   /** Set while this node has no catalog it can use. */
-  firstCatalog: FirstCatalog | undefined;
+  firstCatalog: InitialCatalogPull | undefined;
   /** Set when the node ends to begin anew on this. */
-  successor: Successor | undefined;
+  successor: CatalogReplacement | undefined;
   /** False where the catalog came from a backup, until it knows which replicas are not on this disk. */
   isCompared: boolean;
   /** How far the scrub is; undefined before it runs. */
   scrub: (() => ScrubProgress) | undefined;
   /** The door's counts; undefined before it opens. */
-  tally: DoorTally | undefined;
+  requestStats: RequestLatencies | undefined;
   /** Set when the catalog is damaged: answers from it must end. */
-  isDamaged: boolean;
+  isCatalogDamaged: boolean;
   /** Set when the data directory is an older copy, or another node's: it must neither vote nor acknowledge anything. */
-  isForeign: boolean;
+  isDirectoryForeign: boolean;
 }
 
 /** Like `OpenedStores`, with a catalog for certain. */
-export type WholeStores = OpenedStores & { readonly catalog: CatalogStore };
+export type StoresWithCatalog = OpenedStores & { readonly catalog: CatalogStore };
 
 /** This node's blobs, and its free room. */
 export interface LocalDisk {
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
-  readonly scrubFile: OwnProgress;
-  readonly uploadFiles: UploadFiles;
+  readonly scrubFile: ScanProgressStore;
+  readonly uploadFiles: UploadStore;
 }
 
 /** The context of all steps of the composition. */
 export interface NodeContext extends NodeOptions {
-  readonly own: NodeConfig;
+  readonly nodeConfig: NodeConfig;
   readonly metrics: Metrics;
-  readonly clients: ClientTraffic;
-  readonly between: BetweenRuns;
-  readonly late: LateParts;
+  readonly clientTraffic: ClientTraffic;
+  readonly carryOver: CarryOver;
+  readonly late: LateBindings;
   /** Released in the opposite order when the node ends. */
   readonly resources: AsyncDisposableStack;
   readonly fatal: (error: unknown) => void;
-  readonly onFetched: (successor: Successor) => void;
+  readonly onCatalogFetched: (successor: CatalogReplacement) => void;
 }
 
 /** The secrets for proofs of membership, and the mode of encryption. */
-export function secretsOf({ secret, otherSecret, peerEncryption }: Config): GroupSecrets {
+export function secretsOf({ secret, otherSecret, peerEncryption }: Config): ClusterSecrets {
   return { secret, otherSecret, peerEncryption };
 }

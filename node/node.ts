@@ -6,33 +6,33 @@
  * Everything is released in the opposite order.
  */
 
-import { listensAt, reachedAt } from "./addresses.ts";
-import { aborted } from "./base/aborting.ts";
+import { advertisedAddress, listenAddress } from "./addresses.ts";
+import { waitForAbort } from "./base/aborting.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
-import { begin, identityOf, selfOf } from "./begin.ts";
+import { bootstrap, describeSelf, identityOf } from "./begin.ts";
 import { readMeta } from "./catalog/apply.ts";
 import { readLevel } from "./catalog/tables.ts";
-import { CertificateWatch, showCertificate } from "./certificate-watch.ts";
-import { startWarnings } from "./config.ts";
+import { CertificateWatcher, registerCertificateMetrics } from "./certificate-watch.ts";
+import { startupWarnings } from "./config.ts";
 import { BackupSource } from "./consensus/backup-source.ts";
-import type { Successor } from "./consensus/catalog-fetch.ts";
+import type { CatalogReplacement } from "./consensus/catalog-fetch.ts";
 import { MemberDirectory } from "./consensus/member-directory.ts";
-import { createDepot } from "./depot/depot.ts";
-import { DoorTally } from "./depot/door-tally.ts";
-import { doorOf } from "./depot/node-doors.ts";
-import { SealedPlaces } from "./depot/sealed-places.ts";
+import { createService } from "./depot/depot.ts";
+import { RequestLatencies } from "./depot/door-tally.ts";
+import { endpointOf } from "./depot/node-doors.ts";
+import { SealedCursors } from "./depot/sealed-places.ts";
 import { SealedSecrets } from "./depot/sealed-secrets.ts";
 import { TrafficHistory } from "./depot/traffic-history.ts";
 import { AuditLog } from "./door/audit-log.ts";
-import { defaultApiLimits, newDoorShares } from "./door/context.ts";
+import { createAdmissionControl, defaultApiLimits } from "./door/context.ts";
 import { HttpMetrics } from "./door/http-metrics.ts";
-import { type Group, joinGroup } from "./group.ts";
-import type { Closing } from "./network.ts";
+import { type ClusterParticipation, joinCluster } from "./group.ts";
+import type { CloseServer } from "./network.ts";
 import {
-  type BetweenRuns,
-  type LateParts,
+  type CarryOver,
+  type LateBindings,
   type LocalDisk,
   type NodeContext,
   type NodeOptions,
@@ -43,23 +43,23 @@ import type { PeerClient } from "./peers/types.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { layoutOf } from "./storage/layout.ts";
-import { openScrubFile } from "./storage/scrub-file.ts";
+import { openScrubProgressFile } from "./storage/scrub-file.ts";
 import type { DataDirectory } from "./storage/types.ts";
-import { UploadFiles } from "./storage/uploads/upload-files.ts";
+import { UploadStore } from "./storage/uploads/upload-files.ts";
 import { ClientTraffic } from "./upkeep/client-traffic.ts";
 import { BlobHolder } from "./upkeep/disk/blob-holder.ts";
-import { FreeSpace } from "./upkeep/disk/free-space.ts";
+import { FreeSpaceMonitor } from "./upkeep/disk/free-space.ts";
 
-const handOverMs = 2000;
-const finishRequestsMs = 10_000;
+const leaderTransferMs = 2000;
+const drainRequestsMs = 10_000;
 /** Once told to stop; a service manager kills what takes longer than half a minute. */
-const endWithinMs = 25_000;
+const shutdownTimeoutMs = 25_000;
 const maxSmallBatchBytes = 8 << 20;
 /** With less free room than so many times `minFreeBytes`, more work than usual goes into freeing that of removed blobs. */
-const scarceRoom = 1.5;
+const lowSpaceFactor = 1.5;
 
 /** Errors that end the node without being bugs: their messages say what to do. */
-const endsOrderly = ["catalog-damaged", "not-a-member", "data-directory-foreign"] as const;
+const cleanExitCodes = ["catalog-damaged", "not-a-member", "data-directory-foreign"] as const;
 
 /**
  * Runs one node until `stop`. A catalog that it has fetched from a peer takes effect by running anew, as after a restart; so does the search
@@ -67,33 +67,33 @@ const endsOrderly = ["catalog-damaged", "not-a-member", "data-directory-foreign"
  */
 export async function runUntilStopped(options: NodeOptions): Promise<void> {
   const { stop, logger, environment } = options;
-  const tooLong = Promise.withResolvers<void>();
+  const timedOut = Promise.withResolvers<void>();
   let cancel = () => {};
-  const told = () => {
-    cancel = environment.clock.after(endWithinMs, () => {
+  const startShutdownTimer = () => {
+    cancel = environment.clock.after(shutdownTimeoutMs, () => {
       logger.error("ending before everything is closed: the disk does not answer");
-      tooLong.resolve();
+      timedOut.resolve();
     });
   };
-  stop.addEventListener("abort", told, { once: true });
+  stop.addEventListener("abort", startShutdownTimer, { once: true });
   try {
-    await Promise.race([runAgainAndAgain(options), tooLong.promise]);
+    await Promise.race([runWithRestarts(options), timedOut.promise]);
   } finally {
-    stop.removeEventListener("abort", told);
+    stop.removeEventListener("abort", startShutdownTimer);
     cancel();
   }
 }
 
-async function runAgainAndAgain(options: NodeOptions): Promise<void> {
+async function runWithRestarts(options: NodeOptions): Promise<void> {
   const { stop, logger, config, environment } = options;
   const { tls: files } = config;
   const { clock } = environment;
-  const certificate = files === undefined ? undefined : new CertificateWatch({ files, clock, logger });
-  const between: BetweenRuns = { closeRoom: undefined, hasReplaced: false, certificate };
+  const certificate = files === undefined ? undefined : new CertificateWatcher({ files, clock, logger });
+  const carryOver: CarryOver = { closeStartupServer: undefined, hasReplacedCatalog: false, certificate };
   try {
     while (!stop.aborted) {
       try {
-        await runNode(options, between);
+        await runNode(options, carryOver);
       } catch (error) {
         if (stop.aborted && hasCode(error, "no-quorum")) return;
         if (!hasCode(error, "catalog-damaged")) throw error;
@@ -101,7 +101,7 @@ async function runAgainAndAgain(options: NodeOptions): Promise<void> {
       }
     }
   } finally {
-    await between.closeRoom?.(0);
+    await carryOver.closeStartupServer?.(0);
     certificate?.close();
   }
 }
@@ -112,20 +112,20 @@ async function runAgainAndAgain(options: NodeOptions): Promise<void> {
  *   `not-a-member`: it was removed from the group; `data-directory-foreign`: its directory is another's, or an older copy;
  *   others: why it cannot run.
  */
-async function runNode(options: NodeOptions, between: BetweenRuns): Promise<void> {
-  const own = options.config.nodes.find(({ id }) => id === options.nodeId);
-  invariant(own !== undefined, () => `no node ${options.nodeId} in the configuration`);
+async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void> {
+  const nodeConfig = options.config.nodes.find(({ id }) => id === options.nodeId);
+  invariant(nodeConfig !== undefined, () => `no node ${options.nodeId} in the configuration`);
   await using resources = new AsyncDisposableStack();
-  const ended = Promise.withResolvers<void>();
+  const exited = Promise.withResolvers<void>();
   // Awaited only once the node serves; until then it must not be an unhandled rejection.
-  ended.promise.catch(() => undefined);
+  exited.promise.catch(() => undefined);
   const fatal = (error: unknown): void => {
-    if (hasCode(error, "data-directory-foreign")) late.isForeign = true;
-    if (endsOrderly.some((code) => hasCode(error, code))) ended.reject(error);
+    if (hasCode(error, "data-directory-foreign")) late.isDirectoryForeign = true;
+    if (cleanExitCodes.some((code) => hasCode(error, code))) exited.reject(error);
     else options.die(error);
   };
-  const late: LateParts = {
-    waitsFor: undefined,
+  const late: LateBindings = {
+    waitReason: undefined,
     hello: undefined,
     replicated: undefined,
     members: undefined,
@@ -134,93 +134,114 @@ async function runNode(options: NodeOptions, between: BetweenRuns): Promise<void
     successor: undefined,
     isCompared: true,
     scrub: undefined,
-    tally: undefined,
-    isDamaged: false,
-    isForeign: false,
+    requestStats: undefined,
+    isCatalogDamaged: false,
+    isDirectoryForeign: false,
   };
-  for (const warning of startWarnings(options.config, own)) options.logger.warn(warning);
+  for (const warning of startupWarnings(options.config, nodeConfig)) options.logger.warn(warning);
   const metrics = options.environment.newMetrics();
-  showCertificate(metrics, between.certificate);
-  const clients = new ClientTraffic(options.environment.clock);
-  const onFetched = (successor: Successor): void => {
+  registerCertificateMetrics(metrics, carryOver.certificate);
+  const clientTraffic = new ClientTraffic(options.environment.clock);
+  const onCatalogFetched = (successor: CatalogReplacement): void => {
     late.successor = successor;
-    ended.resolve();
+    exited.resolve();
   };
-  const context: NodeContext = { ...options, own, metrics, clients, between, late, resources, fatal, onFetched };
+  const context: NodeContext = {
+    ...options,
+    nodeConfig,
+    metrics,
+    clientTraffic,
+    carryOver,
+    late,
+    resources,
+    fatal,
+    onCatalogFetched,
+  };
 
   const directory = await openDirectory(context);
   late.isCompared = directory.restored === undefined;
   // The door opens last, but a port in use must be found now, and early requests must be answered.
-  const closeWaitingRoom = await openWaitingRoom(context);
+  const closeStartupServer = await openStartupServer(context);
   // Durable before any peer learns it; and not before the address is known to be this machine's, because a node that was
   // started on the wrong one would keep the directory from the right one.
-  if (directory.identity === undefined) await directory.claim(newIncarnation(context.environment.chance));
-  const members = memberDirectory(context, directory);
-  const peers = peerClient(context, members);
+  if (directory.identity === undefined) await directory.claim(newIncarnation(context.environment.random));
+  const members = createMemberDirectory(context, directory);
+  const peers = openPeerClient(context, members);
   await openPeerPort(context, members);
-  if (directory.identity?.clusterId === undefined) await begin(context, directory, peers);
+  if (directory.identity?.clusterId === undefined) await bootstrap(context, directory, peers);
   const stores = await openStores(context, directory, members, peers);
   if (stores === undefined) return;
   try {
     const disk = await openLocalDisk(context, directory, peers);
-    const self = selfOf(context, directory);
-    const group = await joinGroup(context, { directory, self, stores, members, peers, disk });
+    const self = describeSelf(context, directory);
+    const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
     // Not awaited: the port is free at once, and a slow client there must not delay the door.
-    void closeWaitingRoom(finishRequestsMs);
-    await openDoor(context, directory, peers, disk, group);
-    options.logger.info({ cluster: group.replicated.clusterName, boots: directory.boots }, "serving");
-    await Promise.race([aborted(options.stop), ended.promise]);
+    void closeStartupServer(drainRequestsMs);
+    await openApis(context, directory, peers, disk, cluster);
+    options.logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
+    await Promise.race([waitForAbort(options.stop), exited.promise]);
   } catch (error) {
     if (!hasCode(error, "catalog-damaged")) throw error;
-    late.isDamaged = true;
-    await stores.condemnCatalog();
-    await late.replicated?.handOver(handOverMs);
+    late.isCatalogDamaged = true;
+    await stores.markCatalogDamaged();
+    await late.replicated?.handOverLeadership(leaderTransferMs);
     throw error;
   }
-  await late.replicated?.handOver(handOverMs);
+  await late.replicated?.handOverLeadership(leaderTransferMs);
 }
 
 /** The result closes it; it is closed in any case when the node ends. */
-async function openWaitingRoom(context: NodeContext): Promise<Closing> {
-  const { between, late, resources } = context;
-  void between.closeRoom?.(finishRequestsMs);
-  between.closeRoom = undefined;
-  const close = await answerAll(context, () => late.firstCatalog?.reasons ?? [late.waitsFor ?? "the node is starting"]);
+async function openStartupServer(context: NodeContext): Promise<CloseServer> {
+  const { carryOver, late, resources } = context;
+  void carryOver.closeStartupServer?.(drainRequestsMs);
+  carryOver.closeStartupServer = undefined;
+  const close = await serveUnavailable(
+    context,
+    () => late.firstCatalog?.reasons ?? [late.waitReason ?? "the node is starting"],
+  );
   resources.defer(() => close(0));
   return close;
 }
 
 /** Answers every client and operator with the reasons why the node does not serve. */
-function answerAll(context: NodeContext, reasons: () => readonly string[]): Promise<Closing> {
-  const { own, environment, fatal, between } = context;
+function serveUnavailable(context: NodeContext, reasons: () => readonly string[]): Promise<CloseServer> {
+  const { nodeConfig, environment, fatal, carryOver } = context;
   const { clock, network } = environment;
-  const { certificate } = between;
-  const room = { ...context, certificate, self: own.id, clock, limits: defaultApiLimits, onFatal: fatal, reasons };
-  return network.openWaitingRoom(listensAt(own.api), room);
+  const { certificate } = carryOver;
+  const serverOptions = {
+    ...context,
+    certificate,
+    self: nodeConfig.id,
+    clock,
+    limits: defaultApiLimits,
+    onFatal: fatal,
+    reasons,
+  };
+  return network.openStartupServer(listenAddress(nodeConfig.api), serverOptions);
 }
 
-async function openDirectory({ own, logger, environment, resources }: NodeContext): Promise<DataDirectory> {
+async function openDirectory({ nodeConfig, logger, environment, resources }: NodeContext): Promise<DataDirectory> {
   const directory = await openDataDirectory({
-    path: own.dataDir,
-    nodeId: own.id,
+    path: nodeConfig.dataDir,
+    nodeId: nodeConfig.id,
     disk: environment.disk,
     tuning: environment.storage,
     logger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
+    readApplied: (catalog) => readMeta(catalog).applied,
   });
   resources.defer(() => directory.close());
   return directory;
 }
 
-function memberDirectory({ config, late }: NodeContext, directory: DataDirectory): MemberDirectory {
+function createMemberDirectory({ config, late }: NodeContext, directory: DataDirectory): MemberDirectory {
   return new MemberDirectory({
     self: () => identityOf(directory),
-    configured: config.nodes.map(({ id, peer }) => ({ id, peer: reachedAt(peer) })),
+    configured: config.nodes.map(({ id, peer }) => ({ id, peer: advertisedAddress(peer) })),
     members: () => late.members?.(),
   });
 }
 
-function peerClient(context: NodeContext, directory: MemberDirectory): PeerClient {
+function openPeerClient(context: NodeContext, directory: MemberDirectory): PeerClient {
   const { config, environment, resources } = context;
   const { clock, network } = environment;
   const peers = network.peerClient({ directory, ...secretsOf(config), clock, maxSmallBatchBytes });
@@ -229,9 +250,9 @@ function peerClient(context: NodeContext, directory: MemberDirectory): PeerClien
 }
 
 async function openPeerPort(context: NodeContext, directory: MemberDirectory): Promise<void> {
-  const { config, own, logger, environment, late, fatal, resources } = context;
+  const { config, nodeConfig, logger, environment, late, fatal, resources } = context;
   const { clock, network } = environment;
-  const close = await network.openPeerPort(listensAt(own.peer), {
+  const close = await network.openPeerPort(listenAddress(nodeConfig.peer), {
     directory,
     ...secretsOf(config),
     hello: () => {
@@ -239,7 +260,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
       throw new DepositoError("peer-refused", "this node is starting");
     },
     services: () => late.services,
-    notServing: () =>
+    unavailableError: () =>
       late.firstCatalog === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
         : new DepositoError("no-catalog", "this node has no usable catalog itself"),
@@ -252,139 +273,165 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
 }
 
 async function openLocalDisk(context: NodeContext, directory: DataDirectory, peers: PeerClient): Promise<LocalDisk> {
-  const { own, config, logger, metrics, environment, late, resources, fatal: onFatal } = context;
+  const { nodeConfig, config, logger, metrics, environment, late, resources, fatal: onFatal } = context;
   const { path, boots } = directory;
-  const { disk, chance, clock } = environment;
+  const { disk, random, clock } = environment;
   const { minFreeBytes } = config.limits;
   const segments = environment.segments(minFreeBytes);
-  const place = { dataDir: path, boots, disk };
-  const { promptTime: pace, held: memory } = context.clients;
-  const blobs = await openBlobStore({ ...place, logger, metrics, onFatal, clock, chance, segments, pace, memory });
+  const storeOptions = { dataDir: path, boots, disk };
+  const { urgentThrottle: throttle, bufferMemory: memory } = context.clientTraffic;
+  const blobs = await openBlobStore({
+    ...storeOptions,
+    logger,
+    metrics,
+    onFatal,
+    clock,
+    random,
+    segments,
+    throttle,
+    memory,
+  });
   resources.defer(() => blobs.close());
-  const scarceBytes = scarceRoom * minFreeBytes;
+  const lowSpaceBytes = lowSpaceFactor * minFreeBytes;
   const onMeasured = (bytes: number) => {
-    if (bytes < scarceBytes) blobs.makeRoom(scarceBytes);
+    if (bytes < lowSpaceBytes) blobs.reclaimSpace(lowSpaceBytes);
   };
   const layout = layoutOf(path);
   const folders = { data: path, blobs: layout.blobs, segments: layout.segments };
   const usedBytes = () => blobs.usage().bytes;
-  const space = await FreeSpace.open({ folders, disk, clock, logger, metrics, minFreeBytes, usedBytes, onMeasured });
+  const space = await FreeSpaceMonitor.open({
+    folders,
+    disk,
+    clock,
+    logger,
+    metrics,
+    minFreeBytes,
+    usedBytes,
+    onMeasured,
+  });
   resources.defer(() => space.close());
   const freeBytes = () => space.bytes();
   const holder = new BlobHolder({
-    self: own.id,
+    self: nodeConfig.id,
     blobs,
     peers,
     freeBytes,
     minFreeBytes,
-    collectionFence: () => late.replicated?.members().find(({ id }) => id === own.id)?.collectionFence ?? staged(0),
+    collectionFence: () =>
+      late.replicated?.members().find(({ id }) => id === nodeConfig.id)?.collectionFence ?? staged(0),
     clock,
     logger,
   });
   resources.defer(() => holder.close());
-  const scrubFile = await openScrubFile({ dataDir: path, disk, logger });
-  const uploadFiles = await UploadFiles.open({ dataDir: path, disk, logger });
+  const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
+  const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
   return { blobs, holder, freeBytes, scrubFile, uploadFiles };
 }
 
-async function openDoor(
+async function openApis(
   context: NodeContext,
   directory: DataDirectory,
   peers: PeerClient,
   disk: LocalDisk,
-  group: Group,
+  cluster: ClusterParticipation,
 ): Promise<void> {
-  const { own, config, logger, metrics, clients, environment, late, resources, fatal } = context;
-  const { clock, chance, network, keeping, recentBytes } = environment;
-  const { replicated, gossip, streams } = group;
+  const { nodeConfig, config, logger, metrics, clientTraffic, environment, late, resources, fatal } = context;
+  const { clock, random, network, gcSettings, blobCacheBytes } = environment;
+  const { replicated, gossip, streams } = cluster;
   const { holder } = disk;
-  const depot = createDepot({
-    self: own.id,
+  const service = createService({
+    self: nodeConfig.id,
     replication: replicated,
     holder,
     peers,
     gossip,
     clock,
-    clients,
-    chance,
+    clients: clientTraffic,
+    random,
     logger,
     defaultReplicas: config.defaultReplicas,
     keepFormerMs: config.keepVersionsDays * 86_400_000,
     limits: config.limits,
     repair: config.repair,
-    keeping,
-    recentBytes,
+    keeping: gcSettings,
+    blobCacheBytes,
     metrics,
-    frozenCatalog: () => replicated.catalog.snapshot(),
+    snapshotCatalog: () => replicated.catalog.snapshot(),
     scrubRecord: disk.scrubFile,
     uploadFiles: disk.uploadFiles,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)
-      ? new SealedSecrets({ ...config, chance })
+      ? new SealedSecrets({ ...config, random })
       : undefined,
     freeBytes: disk.freeBytes,
     onDiskCompared: late.isCompared ? undefined : () => void (late.isCompared = true),
-    onReplicasCompared: directory.restored === undefined ? undefined : () => directory.replicasCompared(),
+    onReplicasCompared: directory.restored === undefined ? undefined : () => directory.markReplicasCompared(),
     onFatal: fatal,
   });
-  late.scrub = () => depot.scrub();
+  late.scrub = () => service.scrub();
   const { snapshots } = replicated;
   const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
   late.services = {
-    holder: depot.forPeers,
-    buffers: clients.buffers,
-    prove: (blobs, signal) => depot.prove(blobs, signal),
-    uploads: depot.ownUploads,
+    holder: service.peerHolder,
+    buffers: clientTraffic.buffers,
+    prove: (blobs, signal) => service.prove(blobs, signal),
+    uploads: service.localUploads,
     snapshots,
     streams,
-    reportLost: (lost) => depot.reportLost(lost),
+    reportLost: (lost) => service.reportLost(lost),
   };
   // Together, because the depot waits for its pulls, which only the holder can end.
   resources.defer(async () => {
-    await Promise.all([holder.close(), depot.close()]);
+    await Promise.all([holder.close(), service.close()]);
   });
-  const tally = new DoorTally(clock);
-  late.tally = tally;
+  const tally = new RequestLatencies(clock);
+  late.requestStats = tally;
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
-  const audit = AuditLog.open({ file: config.auditLog, node: own.id, clock, logger, metrics });
+  const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
-  const door = {
-    depot,
+  const apiOptions = {
+    service,
     audit,
     tally,
     traffic,
-    places: new SealedPlaces({
+    cursors: new SealedCursors({
       ...config,
       clusterId: replicated.roster().clusterId,
       level: () => readLevel(replicated.catalog),
-      chance,
+      random,
     }),
     replication: replicated,
-    doors: () => replicated.members().map((member) => doorOf(member, own.id, gossip)),
+    endpoints: () => replicated.members().map((member) => endpointOf(member, nodeConfig.id, gossip)),
     backup: () => backups.read(),
     config,
-    self: own.id,
+    self: nodeConfig.id,
     metrics,
     logger,
     clock,
     onFatal: fatal,
     limits: defaultApiLimits,
-    requests: new HttpMetrics(metrics),
-    shares: newDoorShares({ clock, limits: defaultApiLimits }, clients.held),
-    s3: own.s3 && reachedAt(own.s3),
-    certificate: context.between.certificate,
+    httpMetrics: new HttpMetrics(metrics),
+    admission: createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory),
+    s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
+    certificate: context.carryOver.certificate,
   };
-  const closings = [await network.openDoor(listensAt(own.api), door)];
+  const closers = [await network.openHttpApi(listenAddress(nodeConfig.api), apiOptions)];
   const { s3: settings, defaultReplicas } = config;
-  if (own.s3 !== undefined)
-    closings.push(await network.openS3Door(listensAt(own.s3), { ...door, chance, settings, defaultReplicas }));
+  if (nodeConfig.s3 !== undefined)
+    closers.push(
+      await network.openS3Api(listenAddress(nodeConfig.s3), { ...apiOptions, random, settings, defaultReplicas }),
+    );
   resources.defer(async () => {
-    const closed = Promise.all(closings.map((close) => close(late.isDamaged || late.isForeign ? 0 : finishRequestsMs)));
+    const closed = Promise.all(
+      closers.map((close) => close(late.isCatalogDamaged || late.isDirectoryForeign ? 0 : drainRequestsMs)),
+    );
     // The port is free at once, and new clients need not wait until the former ones have their answers.
-    if ((late.isDamaged || late.successor !== undefined) && !context.stop.aborted)
-      context.between.closeRoom = await answerAll(context, () => ["the node begins anew, on another catalog"]);
+    if ((late.isCatalogDamaged || late.successor !== undefined) && !context.stop.aborted)
+      context.carryOver.closeStartupServer = await serveUnavailable(context, () => [
+        "the node begins anew, on another catalog",
+      ]);
     await closed;
   });
   replicated.start();
-  depot.start();
+  service.start();
 }

@@ -1,15 +1,15 @@
 import { invariant } from "./base/invariant.ts";
-import { identityOf, selfOf } from "./begin.ts";
-import { takePlace } from "./consensus/catalog-fetch.ts";
-import { FirstCatalog, lastCommandIn } from "./consensus/first-catalog.ts";
+import { describeSelf, identityOf } from "./begin.ts";
+import { installIfNewer } from "./consensus/catalog-fetch.ts";
+import { InitialCatalogPull, lastCommittedCommand } from "./consensus/first-catalog.ts";
 import { blankHello } from "./consensus/founding.ts";
 import type { MemberDirectory } from "./consensus/member-directory.ts";
 import { RemovalWatch } from "./consensus/removal-watch.ts";
 import { catalogReachesLog } from "./consensus/start-state.ts";
-import type { NodeContext, WholeStores } from "./node-context.ts";
+import type { NodeContext, StoresWithCatalog } from "./node-context.ts";
 import type { PeerClient } from "./peers/types.ts";
 import type { DataDirectory, LogStore } from "./storage/types.ts";
-import { takeOver } from "./take-over.ts";
+import { migrateCatalog } from "./take-over.ts";
 
 /**
  * Opens the log and the catalog. Where that is missing, damaged or too old for the log, one is fetched from a peer; then the result is
@@ -20,26 +20,26 @@ export async function openStores(
   directory: DataDirectory,
   members: MemberDirectory,
   peers: PeerClient,
-): Promise<WholeStores | undefined> {
+): Promise<StoresWithCatalog | undefined> {
   const stores = await directory.open();
-  context.resources.defer(() => succeed(context));
+  context.resources.defer(() => swapInFetchedCatalog(context));
   const { catalog, log } = stores;
   if (catalog !== undefined && catalogReachesLog(catalog, log))
-    return { ...stores, catalog: await takeOver(context, stores, catalog) };
+    return { ...stores, catalog: await migrateCatalog(context, stores, catalog) };
   const { logger, environment, late, stop } = context;
   logger.warn("no usable catalog: installing it from a peer before taking part");
-  const self = selfOf(context, directory);
-  const hadOne = log.recovered.base.index > 0;
+  const self = describeSelf(context, directory);
+  const hadCatalog = log.recovered.base.index > 0;
   // It may have been removed before it had a catalog: then it can be added again like any blank node.
-  if (!hadOne) late.hello ??= () => blankHello(self, undefined, environment.level);
-  using removal = hadOne ? removalWatch(context, directory, { log, members, peers }) : undefined;
-  late.firstCatalog = new FirstCatalog({
+  if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
+  using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;
+  late.firstCatalog = new InitialCatalogPull({
     self,
     peers,
     sources: () => members.peers().map(({ id }) => id),
-    begin: () => stores.installCatalog(),
-    atLeast: () => log.recovered.base.index,
-    newest: await lastCommandIn(log, environment.tuning.commandWindowEntries),
+    createInstaller: () => stores.installCatalog(),
+    minIndex: () => log.recovered.base.index,
+    lastCommand: await lastCommittedCommand(log, environment.tuning.commandWindowEntries),
     clock: environment.clock,
     logger,
     signal: removal === undefined ? stop : AbortSignal.any([stop, removal.signal]),
@@ -49,17 +49,17 @@ export async function openStores(
 }
 
 /** Puts the fetched catalog in the place of the present one, now that nothing uses that any more. */
-async function succeed({ environment, between, late }: NodeContext): Promise<void> {
-  const { successor, replicated, isForeign } = late;
+async function swapInFetchedCatalog({ environment, carryOver, late }: NodeContext): Promise<void> {
+  const { successor, replicated, isDirectoryForeign } = late;
   if (successor === undefined) return;
-  if (isForeign) return await successor.cancel();
-  if (!(await takePlace(successor, replicated?.applied))) return;
-  between.hasReplaced = replicated !== undefined;
-  if (replicated === undefined) environment.witness?.began();
+  if (isDirectoryForeign) return await successor.cancel();
+  if (!(await installIfNewer(successor, replicated?.applied))) return;
+  carryOver.hasReplacedCatalog = replicated !== undefined;
+  if (replicated === undefined) environment.witness?.firstCatalogInstalled();
   else environment.witness?.installed();
 }
 
-function removalWatch(
+function watchForRemoval(
   { config, logger, environment }: NodeContext,
   directory: DataDirectory,
   { log, members, peers }: { readonly log: LogStore; readonly members: MemberDirectory; readonly peers: PeerClient },
@@ -71,7 +71,7 @@ function removalWatch(
     clusterId,
     clusterName: config.cluster,
     // Every catalog this node had was as new as the log's base, and listed it.
-    memberAt: log.recovered.base.index,
+    lastMemberIndex: log.recovered.base.index,
     addresses: () => members.addresses(),
     hello: (address) => peers.hello(address),
     clock: environment.clock,

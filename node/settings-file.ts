@@ -8,7 +8,7 @@ import { DepositoError } from "./base/errors.ts";
 export function readJsonFile(path: string): unknown {
   const text = readTextFile(path);
   try {
-    return JSON.parse(plainJson(text));
+    return JSON.parse(toStrictJson(text));
   } catch (error) {
     const reason = text.trim() === "" ? "it is empty" : (error as Error).message;
     throw new DepositoError("config-invalid", `${path} is not JSON: ${reason}`, { cause: error });
@@ -18,14 +18,14 @@ export function readJsonFile(path: string): unknown {
 /** Reads lines of names and values, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
 export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
   const lines = readTextFile(path).split(/\r\n?|\n/);
-  const cut = lines.findIndex((line) => cutOff.test(line));
-  if (cut >= 0)
-    throw new DepositoError("config-invalid", `${path}, line ${cut + 1}: put a value that has a # in quotes`);
+  const badLine = lines.findIndex((line) => unquotedHash.test(line));
+  if (badLine >= 0)
+    throw new DepositoError("config-invalid", `${path}, line ${badLine + 1}: put a value that has a # in quotes`);
   return parseEnv(lines.join("\n"));
 }
 
 /** A `#` within a word: a comment to Node, and a part of the value to shells and systemd, so that two nodes would have two secrets. */
-const cutOff = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
+const unquotedHash = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
 
 /**
  * Reads a PEM file, without byte-order marks: files that were joined into a chain may each have one. Text between the
@@ -33,7 +33,7 @@ const cutOff = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
  */
 export function readPemFile(path: string): string {
   const bytes = readSettingsBytes(path);
-  return new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll("\ufeff", "");
+  return new TextDecoder(detectEncoding(bytes)).decode(bytes).replaceAll("\ufeff", "");
 }
 
 /** @throws {DepositoError} `config-invalid` */
@@ -47,31 +47,31 @@ function readSettingsBytes(path: string): Buffer {
 
 function readTextFile(path: string): string {
   const bytes = readSettingsBytes(path);
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (error) {
-    const where = `${path}, line ${lineOfDamage(bytes)}`;
+    const where = `${path}, line ${firstInvalidLine(bytes)}`;
     const cause = encoding === "utf-8" ? "is in an old code page, such as Windows-1252" : `is damaged ${encoding}`;
     throw new DepositoError("config-invalid", `${where}: the text ${cause}; save the file as UTF-8`, { cause: error });
   }
 }
 
 /** The encoding by the byte-order mark, or by the zeros that ASCII has in UTF-16. */
-function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
   return "utf-8";
 }
 
 /** The first line that is not UTF-8. */
-function lineOfDamage(bytes: Buffer): number {
+function firstInvalidLine(bytes: Buffer): number {
   const text = bytes.toString("utf8");
   return text.slice(0, text.indexOf("\ufffd")).split(/\r\n?|\n/).length;
 }
 
 /** Replaces comments, unusual blanks and trailing commas by blanks, so that errors still name the right places. */
-function plainJson(text: string): string {
+function toStrictJson(text: string): string {
   const uncommented = blankOut(text, /\/\/[^\r\n]*|\/\*[^]*?\*\/|[^\S \t\r\n]/);
   return blankOut(uncommented, /,(?=\s*[}\]])/);
 }

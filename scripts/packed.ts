@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
-import { isFree } from "../cli/local/cluster-file.ts";
+import { isPortFree } from "../cli/local/cluster-file.ts";
 import { architectures, makeArchive, processors } from "./archive.ts";
 import { readOptions } from "./options.ts";
 import { packBoth } from "./packages.ts";
@@ -126,7 +126,7 @@ async function bundle(project: string): Promise<void> {
 /** `deposito dev` with one node, once it is up. */
 async function startServer(command: string, env: NodeJS.ProcessEnv): Promise<ChildProcess> {
   let port = 15_001;
-  const areFree = () => Promise.all([0, 100, 200].map((more) => isFree("127.0.0.1", port + more)));
+  const areFree = () => Promise.all([0, 100, 200].map((more) => isPortFree("127.0.0.1", port + more)));
   while ((await areFree()).includes(false)) port += 1;
   const args = ["dev", "--nodes", "1", "--base-port", String(port), "--data", mkdtempSync(join(folder, "data-"))];
   const child = spawn(command, args, { cwd: folder, env, stdio: ["ignore", "pipe", "inherit"] });

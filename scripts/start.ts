@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { planCluster } from "../cli/local/cluster-file.ts";
-import { isReason, runInForeground } from "../cli/local/foreground.ts";
+import { isExpectedError, runInForeground } from "../cli/local/foreground.ts";
 import { firstStepsText } from "../cli/local/start-text.ts";
 import { readOptions, wholeNumber } from "./options.ts";
 
@@ -33,7 +33,7 @@ async function main(): Promise<number> {
   return await runInForeground({
     plan: planCluster(root, chosen),
     label: "npm start",
-    beside: "npm start -- --base-port 5001",
+    alternativeCommand: "npm start -- --base-port 5001",
     node: "node_modules/.bin/node",
     firstSteps: firstStepsText,
   });
@@ -42,6 +42,6 @@ async function main(): Promise<number> {
 try {
   process.exit(await main());
 } catch (error) {
-  process.stderr.write(`${isReason(error) ? error.message : (error as Error).stack}\n`);
+  process.stderr.write(`${isExpectedError(error) ? error.message : (error as Error).stack}\n`);
   process.exit(1);
 }

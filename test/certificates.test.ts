@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, describe, type TestContext, test } from "node:test";
 import type { TLSSocket } from "node:tls";
-import { namedAuthority } from "../cli/authority.ts";
+import { loadCaCertificates } from "../cli/authority.ts";
 import { english } from "../cli/texts/english.ts";
 import { parseNodeId } from "../node/base/ids.ts";
 import { createMetrics } from "../node/base/metrics.ts";
 import { type CertificateFiles, readCertificate } from "../node/certificate.ts";
-import { CertificateWatch, showCertificate } from "../node/certificate-watch.ts";
+import { CertificateWatcher, registerCertificateMetrics } from "../node/certificate-watch.ts";
 import { defaultApiLimits } from "../node/door/context.ts";
 import { systemNetwork } from "../node/network.ts";
 import { lacksOpenssl, TestAuthority } from "./support/certificates.ts";
@@ -36,7 +36,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     copyFileSync(first.key, files.key);
     const { logger, said } = recordedLog("warn");
     const clock = Object.assign(new ManualClock(), { wallMs: () => Date.now() });
-    const certificate = new CertificateWatch({ files, clock, logger });
+    const certificate = new CertificateWatcher({ files, clock, logger });
     t.after(() => certificate.close());
     const [port = 0] = await freePorts(1);
     const self = parseNodeId("n1");
@@ -52,7 +52,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       onFatal: (error: unknown) => assert.fail(String(error)),
       reasons: () => ["it is a test"],
     };
-    const close = await systemNetwork.openWaitingRoom({ host: "127.0.0.1", port }, options);
+    const close = await systemNetwork.openStartupServer({ host: "127.0.0.1", port }, options);
     t.after(() => close(0));
     /** The serial number of the certificate that a request met, which the node answered. */
     const ask = async (more: RequestOptions = {}): Promise<string> => {
@@ -80,13 +80,13 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     const written = issue();
     writeFileSync(files.certificate, readFileSync(written.certificate));
     writeFileSync(files.key, readFileSync(written.key));
-    certificate.look();
+    certificate.reload();
     const second = await ask();
     assert.notEqual(second, first);
     const renamed = issue();
     renameSync(renamed.certificate, files.certificate);
     renameSync(renamed.key, files.key);
-    certificate.look();
+    certificate.reload();
     const third = await ask();
     assert.notEqual(third, second);
     const linked = issue();
@@ -94,7 +94,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       symlinkSync(linked[name], `${files[name]}.new`);
       renameSync(`${files[name]}.new`, files[name]);
     }
-    certificate.look();
+    certificate.reload();
     assert.notEqual(await ask(), third);
     assert.equal(await ask({ agent }), first);
     assert.deepEqual(said, []);
@@ -105,16 +105,16 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     const first = await ask();
     const next = issue();
     writeFileSync(files.certificate, readFileSync(next.certificate).subarray(0, 300));
-    certificate.look();
-    certificate.look();
+    certificate.reload();
+    certificate.reload();
     assert.equal(said.length, 1);
     assert.match(said[0] ?? "", /^the former certificate stays in use, .*fullchain\.pem has no whole certificate/);
     copyFileSync(next.certificate, files.certificate);
-    certificate.look();
+    certificate.reload();
     assert.match(said[1] ?? "", /privkey\.pem belongs to another certificate than the one in .*fullchain\.pem/);
     assert.equal(await ask(), first);
     copyFileSync(next.key, files.key);
-    certificate.look();
+    certificate.reload();
     assert.notEqual(await ask(), first);
     assert.equal(said.length, 2);
   });
@@ -134,7 +134,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       const [cert = "", key = ""] = pairs[renewals % 2] ?? [];
       writeFileSync(files.certificate, cert);
       writeFileSync(files.key, key);
-      certificate.look();
+      certificate.reload();
       met.add(await ask());
       renewals++;
     }
@@ -149,7 +149,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     copyFileSync(next.certificate, files.certificate);
     copyFileSync(next.key, files.key);
     clock.advance(10_000);
-    certificate.look();
+    certificate.reload();
     assert.notEqual(certificate.current.cert, before.cert);
   });
 
@@ -161,13 +161,13 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       const { said, clock, certificate } = await serving(t, issue(days));
       const lookAfter = (passedDays: number): number => {
         clock.wallMs = () => Date.now() + passedDays * 86_400_000;
-        certificate.look();
+        certificate.reload();
         return said.length;
       };
       assert.deepEqual([quietDays, lateDays, lateDays].map(lookAfter), [0, 1, 1]);
       assert.match(said[0] ?? "", /fullchain\.pem ends at .*: renew it/);
       const metrics = createMetrics();
-      showCertificate(metrics, certificate);
+      registerCertificateMetrics(metrics, certificate);
       assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
     });
 
@@ -183,7 +183,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       for (const path of [files.certificate, files.key])
         writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
       assert.match(await (await serving(t, files)).ask(), /^[0-9A-F]+$/);
-      assert.equal(namedAuthority(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
+      assert.equal(loadCaCertificates(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
     }
   });
 

@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import express from "express";
-import { listensAt, reachedAt, uselessAddresses } from "../node/addresses.ts";
+import { advertisedAddress, listenAddress, wildcardAddressWarnings } from "../node/addresses.ts";
 import { hasCode } from "../node/base/errors.ts";
-import { loadConfig, startWarnings } from "../node/config.ts";
+import { loadConfig, startupWarnings } from "../node/config.ts";
 import { temporaryFolder } from "./support/serve.ts";
 
 const folder = temporaryFolder({ after });
@@ -197,11 +197,11 @@ describe("configuration", () => {
     const peer = { host: "n1.example", port: 4101, listen: { host: "0.0.0.0" } };
     const [own] = load({ ...valid, nodes: [{ ...node, api, peer, s3: { host: "fd00::1", port: 4201 } }] }).nodes;
     assert.ok(own?.s3 !== undefined);
-    assert.deepEqual(reachedAt(own.api), { host: "n1.example", port: 443 });
-    assert.deepEqual(listensAt(own.api), { host: "::", port: 4001 });
-    assert.deepEqual(listensAt(own.peer), { host: "0.0.0.0", port: 4101 });
-    assert.deepEqual(listensAt(own.s3), { host: "fd00::1", port: 4201 });
-    assert.deepEqual(uselessAddresses(own), []);
+    assert.deepEqual(advertisedAddress(own.api), { host: "n1.example", port: 443 });
+    assert.deepEqual(listenAddress(own.api), { host: "::", port: 4001 });
+    assert.deepEqual(listenAddress(own.peer), { host: "0.0.0.0", port: 4101 });
+    assert.deepEqual(listenAddress(own.s3), { host: "fd00::1", port: 4201 });
+    assert.deepEqual(wildcardAddressWarnings(own), []);
   });
 
   test("nodes of different machines may listen at the same address, the ports of one node may not", () => {
@@ -225,15 +225,15 @@ describe("configuration", () => {
       assert.match(problems, /nodes\[0\]\.api\.host: nothing can be reached at .*: name this machine here/);
       const [own] = load({ ...valid, nodes: [{ ...node, api }] }).nodes;
       assert.ok(own !== undefined);
-      assert.deepEqual(listensAt(own.api), api);
-      assert.match(uselessAddresses(own).join(), /others are told to find api at .*: write this machine's name/);
+      assert.deepEqual(listenAddress(own.api), api);
+      assert.match(wildcardAddressWarnings(own).join(), /others are told to find api at .*: write this machine's name/);
     }
   });
 
   test("a node warns of open registration unless only its own machine can reach the API", () => {
     const warningsOf = (api: object, settings: object = {}): string => {
       const config = load({ ...valid, ...settings, nodes: [{ ...valid.nodes[0], api: { port: 4001, ...api } }] });
-      return config.nodes.flatMap((own) => startWarnings(config, own)).join();
+      return config.nodes.flatMap((own) => startupWarnings(config, own)).join();
     };
     for (const host of ["127.0.0.1", "127.8.0.1", "::1", "localhost"]) assert.equal(warningsOf({ host }), "");
     const exposed = [

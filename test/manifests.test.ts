@@ -10,8 +10,8 @@ const root = new URL("../", import.meta.url);
 test("Kubernetes: the nodes take the configuration of the manifests without a remark, and are as many", () => {
   const folder = new URL("cluster-config/kubernetes/", root);
   const secrets = { DEPOSITO_SECRET: "s".repeat(16), DEPOSITO_ADMIN_TOKEN: "t".repeat(16) };
-  const { plan, doubts, problems } = checkConfig({ config: fileURLToPath(new URL("cluster.json", folder)) }, secrets);
-  assert.deepEqual([doubts, problems], [[], []]);
+  const { plan, warnings, problems } = checkConfig({ config: fileURLToPath(new URL("cluster.json", folder)) }, secrets);
+  assert.deepEqual([warnings, problems], [[], []]);
   const ids = plan.flatMap((line) => /^node (\S+):/.exec(line)?.[1] ?? []);
   const [, name, count] = /^ {2}name: (\S+)\n[^]*^ {2}replicas: (\d+)/m.exec(text("nodes.yaml", folder)) ?? [];
   assert.deepEqual(

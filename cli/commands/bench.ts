@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { sizeText } from "../format.ts";
 import { inParallel } from "../in-parallel.ts";
-import { byteSize, wholeNumber, withCommonOptions } from "../options.ts";
+import { integerParser, parseByteSize, withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface BenchOptions extends CommonOptions {
@@ -13,7 +13,7 @@ interface BenchOptions extends CommonOptions {
 }
 
 /** What one kind of operation reached. */
-interface Measured {
+interface BenchResult {
   readonly operation: "put" | "get";
   readonly count: number;
   readonly failures: number;
@@ -33,10 +33,10 @@ export function addBench(program: Command): void {
         "Deposits files of random bytes for some seconds, retrieves them for as long, and removes them. Says how many there were a second, and how " +
           "long half of them and 99 of 100 took. This client, the network and other clients are part of what is measured.",
       )
-      .option("-s, --seconds <seconds>", "for each of the two", wholeNumber(1, 600), 5)
-      .option("--parallel <count>", "so many requests at a time", wholeNumber(1, 1024), 16)
-      .option("--size <bytes>", "of each file, such as 4KiB or 10MiB", byteSize, 4096)
-      .option("-r, --replicas <count>", "how many replicas to keep", wholeNumber(1)),
+      .option("-s, --seconds <seconds>", "for each of the two", integerParser(1, 600), 5)
+      .option("--parallel <count>", "so many requests at a time", integerParser(1, 1024), 16)
+      .option("--size <bytes>", "of each file, such as 4KiB or 10MiB", parseByteSize, 4096)
+      .option("-r, --replicas <count>", "how many replicas to keep", integerParser(1)),
     { "--seconds": "always", "--parallel": "always", "--size": "always", "--replicas": "always" },
   ).action((options: BenchOptions) => inSession(options, (session) => bench(session, options)));
 }
@@ -47,9 +47,9 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
   const client = session.client();
   const folder = `deposito-bench/${randomBytes(6).toString("hex")}/`;
   const deposited: string[] = [];
-  const results: Measured[] = [];
+  const results: BenchResult[] = [];
   let next = 0;
-  output.note(texts.benchBegins(options.parallel, sizeText(options.size, texts.locale), options.seconds));
+  output.note(texts.benchStarted(options.parallel, sizeText(options.size, texts.locale), options.seconds));
   try {
     const put = async () => {
       const name = `${folder}${next++}`;
@@ -66,51 +66,52 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
   } finally {
     await inParallel(deposited, options.parallel, (name) => client.remove(name));
   }
-  await tell(session, results);
+  await printResults(session, results);
 }
 
 async function measure(
-  operation: Measured["operation"],
-  act: () => Promise<void>,
+  operation: BenchResult["operation"],
+  action: () => Promise<void>,
   { seconds, parallel, size }: BenchOptions,
   signal: AbortSignal,
-): Promise<Measured> {
-  const tookMs: number[] = [];
+): Promise<BenchResult> {
+  const latenciesMs: number[] = [];
   let failures = 0;
-  const beganMs = performance.now();
-  let endMs = beganMs + 1000 * seconds;
-  const work = async () => {
-    for (let fromMs = performance.now(); fromMs < endMs; fromMs = performance.now()) {
+  const startMs = performance.now();
+  let deadlineMs = startMs + 1000 * seconds;
+  const worker = async () => {
+    for (let requestStartMs = performance.now(); requestStartMs < deadlineMs; requestStartMs = performance.now()) {
       signal.throwIfAborted();
       try {
-        await act();
-        tookMs.push(performance.now() - fromMs);
+        await action();
+        latenciesMs.push(performance.now() - requestStartMs);
       } catch (error) {
         signal.throwIfAborted();
         failures += 1;
-        if (tookMs.length > 0) continue;
-        endMs = 0;
+        if (latenciesMs.length > 0) continue;
+        deadlineMs = 0;
         throw error; // nothing works: that is what there is to say
       }
     }
   };
-  await inParallel(Array.from({ length: parallel }), parallel, work);
-  const perSecond = (1000 * tookMs.length) / (performance.now() - beganMs);
-  tookMs.sort((one, other) => one - other);
-  const at = (share: number) => round(tookMs[Math.min(tookMs.length - 1, Math.floor(share * tookMs.length))] ?? 0);
+  await inParallel(Array.from({ length: parallel }), parallel, worker);
+  const perSecond = (1000 * latenciesMs.length) / (performance.now() - startMs);
+  latenciesMs.sort((one, other) => one - other);
+  const percentile = (fraction: number) =>
+    round(latenciesMs[Math.min(latenciesMs.length - 1, Math.floor(fraction * latenciesMs.length))] ?? 0);
   return {
     operation,
-    count: tookMs.length,
+    count: latenciesMs.length,
     failures,
     perSecond: round(perSecond),
     bytesPerSecond: Math.round(perSecond * size),
-    p50Ms: at(0.5),
-    p99Ms: at(0.99),
-    longestMs: at(1),
+    p50Ms: percentile(0.5),
+    p99Ms: percentile(0.99),
+    longestMs: percentile(1),
   };
 }
 
-async function tell({ output }: Session, results: readonly Measured[]): Promise<void> {
+async function printResults({ output }: Session, results: readonly BenchResult[]): Promise<void> {
   if (output.isJson) {
     for (const result of results) output.result(result, "");
     return;

@@ -1,12 +1,12 @@
 import type { Command } from "commander";
 import type { ByteRange } from "../../client/index.ts";
-import { byName } from "../found-name.ts";
+import { withResolvedName } from "../found-name.ts";
 import { oneFile } from "../option-rules.ts";
-import { byteRange, formerVersion, withCommonOptions } from "../options.ts";
-import { silentBoard } from "../progress.ts";
+import { parseByteRange, versionOption, withCommonOptions } from "../options.ts";
+import { silentProgress } from "../progress.ts";
 import { retrieveFile } from "../retrieve-file.ts";
 import { type CommonOptions, inSession } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 interface CatOptions extends CommonOptions {
   readonly range?: ByteRange;
@@ -19,18 +19,28 @@ export function addCat(program: Command): void {
       .command("cat <name...>")
       .summary("write files to standard output")
       .description("Writes the bytes of files to standard output, one after the other.")
-      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", byteRange)
-      .option(...formerVersion),
+      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .option(...versionOption),
     { "--range": "always", "--former": { only: oneFile } },
   ).action((names: string[], options: CatOptions) =>
     inSession(options, async (session) => {
       for (const name of names) {
-        if (session.output.isUnheard) return;
-        const transfer = silentBoard.begin(name);
+        if (session.output.isStdoutClosed) return;
+        const transfer = silentProgress.start(name);
         await session.attempt(name, async () => {
-          const write = (found: string) =>
-            retrieveFile(session, { name: found, path: undefined, version: options.former }, options.range, transfer);
-          await byName(session, name, write, (folder) => `deposito get ${shellWord(folder)} retrieves what is in it`);
+          const write = (resolvedName: string) =>
+            retrieveFile(
+              session,
+              { name: resolvedName, path: undefined, version: options.former },
+              options.range,
+              transfer,
+            );
+          await withResolvedName(
+            session,
+            name,
+            write,
+            (folder) => `deposito get ${shellQuote(folder)} retrieves what is in it`,
+          );
         });
       }
     }),

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import { inParallel } from "../in-parallel.ts";
 import { compareBytes, withRecords } from "../known-files.ts";
-import { findLocalFiles, searchOf } from "../local-files.ts";
-import { copyLinks, withCommonOptions } from "../options.ts";
-import { endUnsafe, type Remedy } from "../replicas.ts";
+import { findLocalFiles, searchOptionsFor } from "../local-files.ts";
+import { copyLinksOption, withCommonOptions } from "../options.ts";
+import { type Remedy, reportRemedies } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface CheckOptions extends CommonOptions {
@@ -13,7 +13,7 @@ interface CheckOptions extends CommonOptions {
   readonly verify?: boolean;
 }
 
-const atOnce = 4;
+const concurrency = 4;
 
 export function addCheck(program: Command): void {
   withCommonOptions(
@@ -30,7 +30,7 @@ export function addCheck(program: Command): void {
       .option("-n, --name <name>", "the name in the cluster, for one file")
       .option("--prefix <text>", "comes before every name, such as photos/")
       .option("--verify", "have each node read its replica again, to the end")
-      .option(...copyLinks),
+      .option(...copyLinksOption),
     { "--name": "always", "--prefix": "always", "--verify": "always", "--copy-links": "always" },
   ).action((paths: string[], options: CheckOptions) => inSession(options, (session) => check(session, paths, options)));
 }
@@ -38,13 +38,13 @@ export function addCheck(program: Command): void {
 async function check(session: Session, paths: readonly string[], options: CheckOptions): Promise<void> {
   const { output } = session;
   const { texts } = output;
-  const files = await findLocalFiles(paths, options, searchOf(session, options));
+  const files = await findLocalFiles(paths, options, searchOptionsFor(session, options));
   const counts = { same: 0, different: 0, "not-deposited": 0, unsafe: 0 };
   const remedies = new Set<Remedy>();
-  await inParallel(withRecords(session, files), atOnce, (known) =>
-    session.attempt(known.file.path, async () => {
-      const { file } = known;
-      const { record, isSame } = await compareBytes(session, known, options);
+  await inParallel(withRecords(session, files), concurrency, (entry) =>
+    session.attempt(entry.file.path, async () => {
+      const { file } = entry;
+      const { record, isSame } = await compareBytes(session, entry, options);
       const compared = record === undefined ? "not-deposited" : isSame ? "same" : "different";
       const isUnsafe = compared === "same" && record !== undefined && record.state !== "safe";
       const finding = isUnsafe ? record.state : compared;
@@ -52,12 +52,12 @@ async function check(session: Session, paths: readonly string[], options: CheckO
       counts[isUnsafe ? "unsafe" : compared] += 1;
       if (remedy !== undefined) remedies.add(remedy);
       const text = isUnsafe ? texts.fileStates[record.state] : texts.findings[compared];
-      const shown = output.styled(finding === "same" ? "dim" : "red", text);
-      output.result({ path: file.path, name: file.name, finding, remedy }, `${shown}  ${file.path}`);
+      const styledText = output.styled(finding === "same" ? "dim" : "red", text);
+      output.result({ path: file.path, name: file.name, finding, remedy }, `${styledText}  ${file.path}`);
     }),
   );
-  output.note(texts.checked(counts.same, counts.different, counts["not-deposited"], counts.unsafe));
-  if (counts.different > 0) session.endAs("different");
-  if (counts["not-deposited"] > 0) session.endAs("notFound");
-  endUnsafe(session, remedies);
+  output.note(texts.checkSummary(counts.same, counts.different, counts["not-deposited"], counts.unsafe));
+  if (counts.different > 0) session.setExitReason("different");
+  if (counts["not-deposited"] > 0) session.setExitReason("notFound");
+  reportRemedies(session, remedies);
 }

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
-import { canAsk, confirm } from "../confirm.ts";
+import { canPrompt, confirm } from "../confirm.ts";
 import { sizeText, timeText } from "../format.ts";
-import { byteSize, withCommonOptions } from "../options.ts";
+import { parseByteSize, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
-import { recoveryLine } from "../recovery-line.ts";
+import { recoveryCommand } from "../recovery-line.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface SetOptions extends CommonOptions {
@@ -29,7 +29,7 @@ export function addClient(program: Command): void {
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const clients = await Array.fromAsync(session.operator().clients({ signal: session.signal }));
-      await show(session.output, clients);
+      await printClients(session.output, clients);
     }),
   );
   withCommonOptions(
@@ -42,7 +42,7 @@ export function addClient(program: Command): void {
   ).action((id: string, options: CommonOptions) =>
     inSession(options, async (session) => {
       const { clientId, secret } = await session.operator().replaceSecret(id, { signal: session.signal });
-      const line = recoveryLine({ endpoints: session.endpoints, clientId, secret });
+      const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
       session.output.result({ clientId, secret, line }, line);
     }),
   );
@@ -52,14 +52,18 @@ export function addClient(program: Command): void {
       .summary("change a client's label or quota, or disable it")
       .description("Changes what is given, and leaves the rest. A client that is disabled is refused; its files stay.")
       .option("--label <text>", "what operators call it; empty for none")
-      .option("--quota <size>", "the most that its files may have together, such as 10GiB; none for no limit", quotaOf)
+      .option(
+        "--quota <size>",
+        "the most that its files may have together, such as 10GiB; none for no limit",
+        parseQuota,
+      )
       .option("--disable", "refuse it")
       .option("--enable", "let it in again"),
     { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
   ).action((id: string, options: SetOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
-      await show(output, [await session.operator().editClient(id, editOf(options), { signal })]);
+      await printClients(output, [await session.operator().editClient(id, editOf(options), { signal })]);
     }),
   );
   withCommonOptions(
@@ -79,24 +83,28 @@ async function remove(session: Session, id: string, { force = false }: RemoveOpt
   const { output, signal } = session;
   const operator = session.operator();
   const client = await operator.client(id, { signal });
-  if (!force && !(await isConfirmed(session, client))) return;
-  const board = await output.openBoard(1, undefined);
-  const transfer = board.begin(id);
-  let left: ClientRemoval;
+  if (!force && !(await confirmRemoval(session, client))) return;
+  const progress = await output.openProgress(1, undefined);
+  const transfer = progress.start(id);
+  let remaining: ClientRemoval;
   do {
-    left = await operator.removeClient(id, { signal });
-    transfer.moved(client.files - left.files, client.files);
-  } while (!left.removed);
+    remaining = await operator.removeClient(id, { signal });
+    transfer.update(client.files - remaining.files, client.files);
+  } while (!remaining.removed);
   const { clientId, label, files, bytes } = client;
   output.result({ clientId, label, files, bytes, removed: true }, `${output.texts.outcomes.removed}  ${clientId}`);
 }
 
-async function isConfirmed(session: Session, client: ClientEntry): Promise<boolean> {
+async function confirmRemoval(session: Session, client: ClientEntry): Promise<boolean> {
   const { texts } = session.output;
   const { clientId, label, files, bytes } = client;
-  const facts = [label === null ? clientId : `${clientId} (${label})`, files, sizeText(bytes, texts.locale)] as const;
-  if (!canAsk(session)) throw new CommandError("usage", texts.clientNeedsForce(...facts), texts.needsForceHint);
-  return await confirm(session, texts.confirmClientRemoval(...facts));
+  const textArgs = [
+    label === null ? clientId : `${clientId} (${label})`,
+    files,
+    sizeText(bytes, texts.locale),
+  ] as const;
+  if (!canPrompt(session)) throw new CommandError("usage", texts.clientNeedsForce(...textArgs), texts.needsForceHint);
+  return await confirm(session, texts.confirmClientRemoval(...textArgs));
 }
 
 function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
@@ -109,11 +117,11 @@ function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
   throw new CommandError("usage", "there is nothing to change", "give --label, --quota, --disable or --enable");
 }
 
-function quotaOf(text: string): number | null {
-  return text === "none" ? null : byteSize(text);
+function parseQuota(text: string): number | null {
+  return text === "none" ? null : parseByteSize(text);
 }
 
-function show(output: Output, clients: readonly ClientEntry[]): Promise<void> {
+function printClients(output: Output, clients: readonly ClientEntry[]): Promise<void> {
   const { locale, clientStates } = output.texts;
   return output.list(
     clients,

@@ -20,28 +20,28 @@ export function addCompletion(program: Command): void {
     .description("What the scripts of `completion` ask: prints what can stand in the place of the last word.")
     .action((words: string[]) =>
       inSession({ quiet: true }, async (session) => {
-        const found = await completeWords(program, words, session);
-        if (found.length > 0) process.stdout.write(`${found.join("\n")}\n`);
+        const completions = await completeWords(program, words, session);
+        if (completions.length > 0) process.stdout.write(`${completions.join("\n")}\n`);
       }),
     );
 }
 
-const answerLimitMs = 2000;
-const mostNames = 100;
+const timeoutMs = 2000;
+const maxNames = 100;
 /** Arguments that name files of the cluster; where nothing there fits, the shell completes those that are here. */
-const filesOfCluster: readonly string[] = ["name", "prefix", "folder", "from"];
+const remoteFileArguments: readonly string[] = ["name", "prefix", "folder", "from"];
 
 /** The completions for the last of `words`; none for local files, which the shell completes. */
 export async function completeWords(program: Command, words: readonly string[], session: Session): Promise<string[]> {
   const last = words.at(-1) ?? "";
   const before = words.slice(0, -1);
   const command = before.reduce(descend, program);
-  const found = await candidates(command, before, last, session);
-  return found.filter((word) => word.startsWith(last));
+  const completions = await candidates(command, before, last, session);
+  return completions.filter((word) => word.startsWith(last));
 }
 
 function descend(command: Command, word: string): Command {
-  return command.commands.find((each) => each.name() === word) ?? command;
+  return command.commands.find((subcommand) => subcommand.name() === word) ?? command;
 }
 
 async function candidates(
@@ -50,38 +50,38 @@ async function candidates(
   last: string,
   session: Session,
 ): Promise<string[]> {
-  const asked = optionWaiting(command, before.at(-1));
-  if (asked?.long === "--profile") return [...session.profiles.names];
-  if (asked !== undefined) return asked.argChoices ?? [];
+  const option = pendingOption(command, before.at(-1));
+  if (option?.long === "--profile") return [...session.profiles.names];
+  if (option !== undefined) return option.argChoices ?? [];
   if (last.startsWith("-")) return command.options.flatMap(({ long, hidden }) => (long && !hidden ? [long] : []));
   if (command.commands.length > 0)
     return command
       .createHelp()
       .visibleCommands(command)
-      .map((each) => each.name());
+      .map((subcommand) => subcommand.name());
   if (command.parent?.name() === "profile") return [...session.profiles.names];
   const [argument] = command.registeredArguments;
   if (argument?.argChoices !== undefined) return argument.argChoices;
-  return await fromCluster(argument?.name(), last, session);
+  return await remoteCandidates(argument?.name(), last, session);
 }
 
 /** The option whose value comes next. */
-function optionWaiting(command: Command, word: string | undefined): Option | undefined {
+function pendingOption(command: Command, word: string | undefined): Option | undefined {
   return command.options.find(
     ({ short, long, required }) => required && word !== undefined && (word === short || word === long),
   );
 }
 
-async function fromCluster(what: string | undefined, prefix: string, session: Session): Promise<string[]> {
-  const signal = AbortSignal.any([session.signal, AbortSignal.timeout(answerLimitMs)]);
-  if (what !== undefined && filesOfCluster.includes(what)) {
-    const { records, prefixes } = await session.client().page({ prefix, delimiter: "/", limit: mostNames, signal });
+async function remoteCandidates(argumentName: string | undefined, prefix: string, session: Session): Promise<string[]> {
+  const signal = AbortSignal.any([session.signal, AbortSignal.timeout(timeoutMs)]);
+  if (argumentName !== undefined && remoteFileArguments.includes(argumentName)) {
+    const { records, prefixes } = await session.client().page({ prefix, delimiter: "/", limit: maxNames, signal });
     return [...prefixes, ...records.map(({ name }) => name)];
   }
-  if (what === "client")
+  if (argumentName === "client")
     return (await Array.fromAsync(session.operator().clients({ signal }))).map(({ clientId }) => clientId);
-  if (what === "id" || what === "node") {
-    const { nodes } = await session.watcher().cluster({ signal });
+  if (argumentName === "id" || argumentName === "node") {
+    const { nodes } = await session.clusterView().cluster({ signal });
     return nodes.map(({ id }) => id);
   }
   return [];

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { refusedByNew } from "../existing-name.ts";
-import { wholeNumber, withCommonOptions } from "../options.ts";
-import { toOtherNames } from "../other-names.ts";
+import { toAlreadyExistsError } from "../existing-name.ts";
+import { integerParser, withCommonOptions } from "../options.ts";
+import { moveOrCopy } from "../other-names.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface CpOptions extends CommonOptions {
@@ -20,14 +20,14 @@ export function addCp(program: Command): void {
           "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.",
       )
       .option("--new", "only where no file of the new name is there yet")
-      .option("-r, --replicas <count>", "how many replicas the copy has", wholeNumber(1)),
+      .option("-r, --replicas <count>", "how many replicas the copy has", integerParser(1)),
     { "--new": "always", "--replicas": "always" },
   ).action((name: string, to: string, options: CpOptions) =>
     inSession(options, (session) =>
-      toOtherNames(session, name, to, {
+      moveOrCopy(session, name, to, {
         command: "cp",
-        does: "copies",
-        one: (from, other) => copyOne(session, from, other, options),
+        verb: "copies",
+        applyToFile: (from, destination) => copyOne(session, from, destination, options),
       }),
     ),
   );
@@ -36,14 +36,14 @@ export function addCp(program: Command): void {
 async function copyOne(session: Session, name: string, to: string, { new: isNew, replicas }: CpOptions): Promise<void> {
   const { output, signal } = session;
   const overwrite = isNew === true ? false : undefined;
-  const answer = await session
+  const result = await session
     .client()
     .copy(name, to, { overwrite, replicas, signal })
     .catch((error: unknown) => {
-      throw isNew === true ? refusedByNew(error, to) : error;
+      throw isNew === true ? toAlreadyExistsError(error, to) : error;
     });
   const { outcomes } = output.texts;
-  const outcome = answer.outcome === "unchanged" ? "unchanged" : "copied";
-  const replaced = answer.outcome === "replaced" ? [`${outcomes.replaced}  ${to}`] : [];
-  output.result({ ...answer, from: name }, [`${outcomes[outcome]}  ${name} → ${to}`, ...replaced]);
+  const outcome = result.outcome === "unchanged" ? "unchanged" : "copied";
+  const replaced = result.outcome === "replaced" ? [`${outcomes.replaced}  ${to}`] : [];
+  output.result({ ...result, from: name }, [`${outcomes[outcome]}  ${name} → ${to}`, ...replaced]);
 }

@@ -3,9 +3,9 @@ import { type Command, InvalidArgumentError } from "commander";
 import { apiUrl } from "../api-url.ts";
 import { CommandError } from "../command-error.ts";
 import type { Credentials } from "../local/cluster-api.ts";
-import type { UpCluster } from "../local/start-text.ts";
+import type { StartedCluster } from "../local/start-text.ts";
 import { withOptionRules } from "../option-rules.ts";
-import { wholeNumber } from "../options.ts";
+import { integerParser } from "../options.ts";
 import { dataFolder } from "../own-folders.ts";
 import type { Profiles } from "../profiles.ts";
 import { inSession, type Session } from "../session.ts";
@@ -28,16 +28,16 @@ export function addDev(program: Command): void {
         "Starts a cluster on this machine in the foreground, to try things and to develop against. Its client and admin token are kept in the " +
           "profile `dev`; the profile in use stays in use. Its files are there again at the next start. Ctrl-C stops it in order.",
       )
-      .option("--nodes <count>", "so many nodes; 3 if left out", wholeNumber(1, 64))
+      .option("--nodes <count>", "so many nodes; 3 if left out", integerParser(1, 64))
       .option(
         "--base-port <port>",
         "clients are answered from this port on, 4001 if left out; nodes talk 100 above it, S3 is 200 above it",
-        wholeNumber(1, 65_300),
+        integerParser(1, 65_300),
       )
       .option(
         "--cors-origin <origin...>",
         "pages of this origin may use the cluster, such as http://localhost:5173",
-        origins,
+        collectOrigin,
       )
       .option("--data <folder>", "where it lives; a folder of your own, for each shape one, if left out"),
     { "--nodes": "always", "--base-port": "always", "--cors-origin": "always", "--data": "always" },
@@ -45,16 +45,16 @@ export function addDev(program: Command): void {
 }
 
 async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<void> {
-  const { isReason, runInForeground } = await import("../local/foreground.ts");
+  const { isExpectedError, runInForeground } = await import("../local/foreground.ts");
   const { planCluster } = await import("../local/cluster-file.ts");
   const folder = data ?? join(dataFolder(process.env), `${nodes ?? 3}-nodes-at-${basePort ?? 4001}`);
-  const act = async (session: Session) => {
+  const action = async (session: Session) => {
     try {
       const code = await runInForeground({
         plan: planCluster("", { nodes, data: folder, basePort, corsOrigins: corsOrigin }),
         label: "deposito dev",
-        kept: keptClient(session.profiles),
-        beside: `deposito dev --base-port ${(basePort ?? 4001) + 1000}`,
+        savedCredentials: savedCredentials(session.profiles),
+        alternativeCommand: `deposito dev --base-port ${(basePort ?? 4001) + 1000}`,
         node: process.execPath,
         firstSteps: (up) =>
           firstSteps(
@@ -63,35 +63,35 @@ async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<v
             session,
           ),
       });
-      if (code !== 0) session.endAs("failed");
+      if (code !== 0) session.setExitReason("failed");
     } catch (error) {
-      throw isReason(error) ? new CommandError("failed", error.message.split("\n")) : error;
+      throw isExpectedError(error) ? new CommandError("failed", error.message.split("\n")) : error;
     }
   };
   // The cluster itself is ended by signals, in order.
-  await inSession({}, act, { isInterruptible: false });
+  await inSession({}, action, { isInterruptible: false });
 }
 
 /** One more origin, as a browser names it. */
-function origins(text: string, before: readonly string[] = []): readonly string[] {
-  if (text === "*" || URL.parse(text)?.origin === text) return [...before, text];
+function collectOrigin(text: string, previous: readonly string[] = []): readonly string[] {
+  if (text === "*" || URL.parse(text)?.origin === text) return [...previous, text];
   throw new InvalidArgumentError("Write it as http://localhost:5173, without a path.");
 }
 
 /** The client of the profile, whose secret may have been rotated since the cluster was started last. */
-function keptClient(profiles: Profiles): Credentials | undefined {
+function savedCredentials(profiles: Profiles): Credentials | undefined {
   const { clientId, secret } = profiles.find(profileName) ?? {};
   return clientId === undefined || secret === undefined ? undefined : { clientId, secret };
 }
 
 /** Keeps the cluster's client in a profile, and says what to do with it. */
 function firstSteps(
-  { credentials, adminToken, nodes, leader }: UpCluster,
+  { credentials, adminToken, nodes, leader }: StartedCluster,
   endpoints: readonly string[],
   { profiles, output }: Session,
 ): string {
-  const other = profiles.save(profileName, { endpoints, ...credentials, adminToken }, false);
-  if (other !== undefined) output.note(output.texts.otherKept(other.clientId, other.name));
+  const renamed = profiles.save(profileName, { endpoints, ...credentials, adminToken }, false);
+  if (renamed !== undefined) output.note(output.texts.previousProfileRenamed(renamed.clientId, renamed.name));
   const steps = [
     ["Deposit a file", `deposito put --replicas ${Math.min(3, nodes.length)} README.md`],
     ["See where its replicas are", "deposito stat README.md"],

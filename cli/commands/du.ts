@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { FolderUsage } from "../../client/index.ts";
 import { sizeText } from "../format.ts";
-import { noneUnder } from "../list-under.ts";
+import { emptyPrefixError } from "../list-under.ts";
 import { withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
@@ -19,25 +19,25 @@ export function addDu(program: Command): void {
   );
 }
 
-async function du(session: Session, given: string): Promise<void> {
+async function du(session: Session, typedFolder: string): Promise<void> {
   const { output, signal } = session;
-  const prefix = /^(\.\/?)?$/.test(given) ? "" : given.endsWith("/") ? given : `${given}/`;
-  const { folders, ...all } = await session.client().usage({ prefix, delimiter: "/", signal });
-  if (all.files === 0 && prefix !== "") throw noneUnder(session, prefix);
+  const prefix = /^(\.\/?)?$/.test(typedFolder) ? "" : typedFolder.endsWith("/") ? typedFolder : `${typedFolder}/`;
+  const { folders, ...totals } = await session.client().usage({ prefix, delimiter: "/", signal });
+  if (totals.files === 0 && prefix !== "") throw emptyPrefixError(session, prefix);
   const account = prefix === "" ? await session.client().account({ signal }) : undefined;
   const { quotaBytes, versionBytes } = account ?? {};
   for (const folder of output.isJson ? folders : []) output.result(folder, "");
   const { locale } = output.texts;
-  const lines = await tableOf(session, [...folders, { prefix, ...all }]);
+  const lines = await tableOf(session, [...folders, { prefix, ...totals }]);
   // Unfinished uploads count for the quota, too.
   if (account !== undefined && typeof quotaBytes === "number") {
-    const used = output.texts.ofQuota(
+    const used = output.texts.quotaUsed(
       sizeText(account.bytes + (versionBytes ?? 0), locale),
       sizeText(quotaBytes, locale),
     );
-    lines.push(versionBytes ? `${used}, ${output.texts.byS3Versions(sizeText(versionBytes, locale))}` : used);
+    lines.push(versionBytes ? `${used}, ${output.texts.usedByS3Versions(sizeText(versionBytes, locale))}` : used);
   }
-  output.result({ prefix, ...all, quotaBytes, versionBytes }, lines);
+  output.result({ prefix, ...totals, quotaBytes, versionBytes }, lines);
 }
 
 async function tableOf({ output }: Session, rows: readonly Omit<FolderUsage, "modifiedAt">[]): Promise<string[]> {

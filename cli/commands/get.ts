@@ -4,18 +4,18 @@ import type { Command } from "commander";
 import type { ByteRange } from "../../client/index.ts";
 import { checkName } from "../../client/names.ts";
 import { CommandError } from "../command-error.ts";
-import { canAsk, confirm } from "../confirm.ts";
+import { canPrompt, confirm } from "../confirm.ts";
 import { ReportedLinks } from "../download-target.ts";
 import { sizeText } from "../format.ts";
-import { byName } from "../found-name.ts";
+import { withResolvedName } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
-import { listUnder, type Survey, surveyUnder } from "../list-under.ts";
-import { LocalPlaces } from "../local-places.ts";
+import { listPrefix, type PrefixSummary, scanPrefix } from "../list-under.ts";
+import { DownloadWriter } from "../local-places.ts";
 import { oneFile } from "../option-rules.ts";
-import { byteRange, copyLinks, formerVersion, wholeNumber, withCommonOptions } from "../options.ts";
-import { factsOfSource } from "../own-facts.ts";
-import { paceOf } from "../pace.ts";
-import { NamesToCompare, placesInTheWay } from "../places-in-the-way.ts";
+import { copyLinksOption, integerParser, parseByteRange, versionOption, withCommonOptions } from "../options.ts";
+import { fromSourceMetadata } from "../own-facts.ts";
+import { concurrencyFor } from "../pace.ts";
+import { ConflictCandidates, reportPathConflicts } from "../places-in-the-way.ts";
 import { limitRate, type RateOptions } from "../rate-limit.ts";
 import { type Destination, destinationFor, type Retrieved, retrieveFile } from "../retrieve-file.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -48,11 +48,11 @@ export function addGet(program: Command): void {
       )
       .option("--keep", "leave such files as they are, and name them")
       .option("--preserve", "also give the files the permissions that they had where they were deposited")
-      .option(...copyLinks)
+      .option(...copyLinksOption)
       .option(...limitRate)
-      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", byteRange)
-      .option(...formerVersion)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", wholeNumber(1, 64)),
+      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .option(...versionOption)
+      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
     {
       "--output": "always",
       "--force": "always",
@@ -69,78 +69,78 @@ export function addGet(program: Command): void {
 
 async function get(session: Session, names: readonly string[], options: GetOptions): Promise<void> {
   refuseForStandardOutput(options);
-  const asked: string[] = [];
+  const requestedNames: string[] = [];
   const compared: Destination[] = [];
   let count = 0;
   let totalBytes: number | undefined = 0;
-  const placeOf = (file: string, name: string) =>
+  const resolveDestination = (file: string, name: string) =>
     destinationFor(file, name, options.output, names.length > 1 || isFolder(name), options.copyLinks);
-  for (const given of names) {
-    await session.attempt(given, async () => {
-      const name = /^\.\/?$/.test(given) ? "" : given;
-      if (name !== "" || given === "") checkName(name); // what is no name would be looked for here
+  for (const typedName of names) {
+    await session.attempt(typedName, async () => {
+      const name = /^\.\/?$/.test(typedName) ? "" : typedName;
+      if (name !== "" || typedName === "") checkName(name); // what is no name would be looked for here
       if (/^(\/|\*+)$/.test(name)) await refuseIfMissing(session, name);
-      const { found, files, bytes } = isFolder(name)
-        ? await surveyFolder(session, name)
-        : { found: [name], files: 1, bytes: undefined };
-      for (const file of found) {
+      const { names, files, bytes } = isFolder(name)
+        ? await scanFolder(session, name)
+        : { names: [name], files: 1, bytes: undefined };
+      for (const file of names) {
         // One that can have no place here is named when its turn comes.
-        const destination = await placeOf(file, name).catch(() => undefined);
+        const destination = await resolveDestination(file, name).catch(() => undefined);
         if (destination !== undefined) compared.push(destination);
       }
-      asked.push(name);
+      requestedNames.push(name);
       count += files;
       totalBytes = bytes === undefined || totalBytes === undefined ? undefined : totalBytes + bytes;
     });
   }
-  const inTheWay = placesInTheWay(session, compared);
-  const isLeftOut = ({ name, path }: Destination) =>
-    path !== undefined && !name.endsWith("/") && inTheWay.has(resolve(path));
+  const conflictingPaths = reportPathConflicts(session, compared);
+  const isSkipped = ({ name, path }: Destination) =>
+    path !== undefined && !name.endsWith("/") && conflictingPaths.has(resolve(path));
   // Folders are listed again, a page at a time, because the names of a million files would not fit into memory.
   async function* destinations(): AsyncGenerator<Destination> {
-    for (const name of asked)
-      for await (const file of isFolder(name) ? listUnder(session, name) : [{ name }]) {
+    for (const name of requestedNames)
+      for await (const file of isFolder(name) ? listPrefix(session, name) : [{ name }]) {
         checkName(file.name); // nothing is written outside the place that was named
-        const destination = await placeOf(file.name, name).catch((error: unknown) => {
+        const destination = await resolveDestination(file.name, name).catch((error: unknown) => {
           session.fail(error);
           return undefined;
         });
-        if (destination !== undefined && !isLeftOut(destination))
+        if (destination !== undefined && !isSkipped(destination))
           yield { ...destination, listed: "size" in file ? file : undefined };
       }
   }
-  const board = await session.output.openBoard(count - compared.filter(isLeftOut).length, totalBytes);
-  const places = new LocalPlaces();
-  const limit = options.output === "-" ? 1 : (options.parallel ?? paceOf(count, totalBytes));
-  const sparesOther = options.keep === true || (options.force !== true && canAsk(session));
-  const spared: Destination[] = [];
+  const progress = await session.output.openProgress(count - compared.filter(isSkipped).length, totalBytes);
+  const writer = new DownloadWriter();
+  const concurrency = options.output === "-" ? 1 : (options.parallel ?? concurrencyFor(count, totalBytes));
+  const keepsExisting = options.keep === true || (options.force !== true && canPrompt(session));
+  const skipped: Destination[] = [];
   const links = new ReportedLinks();
-  const one = async (destination: Destination) => {
-    const transfer = board.begin(destination.name);
+  const download = async (destination: Destination) => {
+    const transfer = progress.start(destination.name);
     const write = async () => {
-      const mayShorten = destination.target === "named" && options.keep !== true;
-      if (options.range !== undefined && !mayShorten) await refuseToShorten(destination);
-      const retrieved = await byName(session, destination.name, (name) =>
-        retrieveFile(session, { ...destination, name, version: options.former }, options.range, transfer, places),
+      const mayTruncate = destination.target === "named" && options.keep !== true;
+      if (options.range !== undefined && !mayTruncate) await refuseToTruncate(destination);
+      const retrieved = await withResolvedName(session, destination.name, (name) =>
+        retrieveFile(session, { ...destination, name, version: options.former }, options.range, transfer, writer),
       );
-      if (retrieved.isSpared === true) spared.push(destination);
-      else tell(session, destination, retrieved);
+      if (retrieved.isSkipped === true) skipped.push(destination);
+      else printResult(session, destination, retrieved);
     };
-    await session.attempt(destination.name, () => links.once(write));
+    await session.attempt(destination.name, () => links.reportOnce(write));
     transfer.end();
   };
-  const likeOf = options.preserve === true ? factsOfSource : undefined;
+  const attributesOf = options.preserve === true ? fromSourceMetadata : undefined;
   await inParallel(
     destinations(),
-    limit,
-    (destination) => one({ ...destination, sparesOther, likeOf }),
+    concurrency,
+    (destination) => download({ ...destination, keepsExisting, attributesOf }),
     ({ listed }) => listed?.size ?? 0,
   );
-  if (spared.length === 0) return;
-  session.output.closeBoard();
-  if (options.keep === true) for (const { path } of spared) session.fail(staysHere(path));
-  else if (await confirm(session, session.output.texts.confirmReplacing(spared.map(({ path }) => path ?? ""))))
-    await inParallel(spared, limit, (destination) => one({ ...destination, sparesOther: false }));
+  if (skipped.length === 0) return;
+  session.output.closeProgress();
+  if (options.keep === true) for (const { path } of skipped) session.fail(notOverwrittenError(path));
+  else if (await confirm(session, session.output.texts.confirmReplacing(skipped.map(({ path }) => path ?? ""))))
+    await inParallel(skipped, concurrency, (destination) => download({ ...destination, keepsExisting: false }));
 }
 
 /** These depend on the value of `--output`, which option rules do not see. @throws {CommandError} `usage` */
@@ -150,7 +150,7 @@ function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions)
   if (parallel > 1) throw new CommandError("usage", "--parallel cannot be used with --output -");
 }
 
-function staysHere(path: string | undefined): CommandError {
+function notOverwrittenError(path: string | undefined): CommandError {
   const hint = "deposito get --force replaces it, and --output names another place";
   return new CommandError("conflict", `${path} is here with other bytes, and stays`, hint);
 }
@@ -159,26 +159,26 @@ function isFolder(name: string): boolean {
   return name === "" || name.endsWith("/");
 }
 
-async function surveyFolder(session: Session, name: string): Promise<Survey & Pick<NamesToCompare, "found">> {
-  const names = new NamesToCompare();
-  const survey = await surveyUnder(session, name, (record) => {
+async function scanFolder(session: Session, name: string): Promise<PrefixSummary & Pick<ConflictCandidates, "names">> {
+  const names = new ConflictCandidates();
+  const summary = await scanPrefix(session, name, (record) => {
     checkName(record.name); // before the first is written
     names.add(record.name);
   });
-  return { ...survey, found: names.found };
+  return { ...summary, names: names.names };
 }
 
 /** Says what retrieves everything to a person who tries `/` or `*` for it. @throws {CommandError} `notFound` */
 async function refuseIfMissing(session: Session, name: string): Promise<void> {
   const { records } = await session.client().page({ prefix: name, limit: 1, signal: session.signal });
   const { texts } = session.output;
-  if (records.length === 0) throw new CommandError("notFound", texts.noneUnder(name), texts.everythingHint);
+  if (records.length === 0) throw new CommandError("notFound", texts.noFilesUnder(name), texts.everythingHint);
 }
 
 /** Refuses to replace a whole local file by a part, unless `--output` names it. @throws {CommandError} `conflict` */
-async function refuseToShorten({ path }: Destination): Promise<void> {
-  const isThere = path !== undefined && (await stat(path).catch(() => undefined))?.isFile() === true;
-  if (isThere)
+async function refuseToTruncate({ path }: Destination): Promise<void> {
+  const exists = path !== undefined && (await stat(path).catch(() => undefined))?.isFile() === true;
+  if (exists)
     throw new CommandError(
       "conflict",
       `${path} is here already, and a part would take its place`,
@@ -186,10 +186,10 @@ async function refuseToShorten({ path }: Destination): Promise<void> {
     );
 }
 
-function tell({ output }: Session, { name, path }: Destination, { size, sha256, isNew }: Retrieved): void {
+function printResult({ output }: Session, { name, path }: Destination, { size, sha256, isNew }: Retrieved): void {
   if (path === undefined) return;
   const { texts } = output;
   const outcome = isNew ? "retrieved" : "unchanged";
-  const words = `${texts.outcomes[outcome]}  ${path}  ${sizeText(size, texts.locale)}`;
-  output.result({ name, path, size, sha256, outcome }, words);
+  const line = `${texts.outcomes[outcome]}  ${path}  ${sizeText(size, texts.locale)}`;
+  output.result({ name, path, size, sha256, outcome }, line);
 }

@@ -13,7 +13,7 @@ interface HistoryOptions extends CommonOptions {
 type Entry = FileVersion | HistoryEvent;
 
 /** A table is made of so many lines at once. */
-const linesAtOnce = 1000;
+const rowsPerTable = 1000;
 
 export function addHistory(program: Command): void {
   withCommonOptions(
@@ -38,18 +38,18 @@ async function history(session: Session, name: string, deleted: boolean): Promis
   const isFolder = deleted || name.endsWith("/");
   const prefix = name === "/" ? "" : name;
   const found = isFolder ? versions.list({ prefix, deleted, signal }) : versions.entries(name, { signal });
-  let some: Entry[] = [];
-  const tell = async () => {
-    if (!output.isJson) output.result(some, await tableOf(session, some, isFolder));
-    some = [];
+  let pending: Entry[] = [];
+  const flush = async () => {
+    if (!output.isJson) output.result(pending, await tableOf(session, pending, isFolder));
+    pending = [];
   };
   for await (const entry of found) {
-    if (output.isUnheard) return;
-    if (!output.isJson) some.push(entry);
+    if (output.isStdoutClosed) return;
+    if (!output.isJson) pending.push(entry);
     else if (!("type" in entry)) output.result(entry, "");
-    if (some.length === linesAtOnce) await tell();
+    if (pending.length === rowsPerTable) await flush();
   }
-  if (some.length > 0) await tell();
+  if (pending.length > 0) await flush();
 }
 
 function tableOf({ output }: Session, entries: readonly Entry[], isFolder: boolean): Promise<readonly string[]> {
@@ -66,9 +66,15 @@ function tableOf({ output }: Session, entries: readonly Entry[], isFolder: boole
 function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
   const { version, since, size, ended, endedAt, keptUntil } = entry;
   const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
-  const when = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
-  const until = ended === null ? texts.now : `${names[ended]} ${when(endedAt)}`;
-  return [version, when(since), sizeText(size, texts.locale), until, lockText(entry, texts) ?? when(keptUntil)];
+  const formatTime = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
+  const until = ended === null ? texts.now : `${names[ended]} ${formatTime(endedAt)}`;
+  return [
+    version,
+    formatTime(since),
+    sizeText(size, texts.locale),
+    until,
+    lockText(entry, texts) ?? formatTime(keptUntil),
+  ];
 }
 
 /** A deletion shows no version, because it cannot be read or reverted to. */

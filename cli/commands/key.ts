@@ -1,8 +1,8 @@
 import { type Command, Option } from "commander";
 import type { NewKey } from "../../client/index.ts";
-import { duration } from "../duration.ts";
+import { durationParser } from "../duration.ts";
 import { timeText } from "../format.ts";
-import { inFolder, withCommonOptions } from "../options.ts";
+import { toFolderPrefix, withCommonOptions } from "../options.ts";
 import { type CommonOptions, inSession } from "../session.ts";
 
 interface AddOptions extends CommonOptions {
@@ -11,7 +11,7 @@ interface AddOptions extends CommonOptions {
   readonly expires?: number;
 }
 
-const longestDays = 3650;
+const maxDays = 3650;
 
 export function addKey(program: Command): void {
   const key = program
@@ -28,15 +28,15 @@ export function addKey(program: Command): void {
           .choices(["read", "add", "write"])
           .makeOptionMandatory(),
       )
-      .option("--folder <folder>", "only files in it, such as photos/", inFolder)
-      .option("--expires <time>", "when it ends, such as 12h or 30d", duration(longestDays)),
+      .option("--folder <folder>", "only files in it, such as photos/", toFolderPrefix)
+      .option("--expires <time>", "when it ends, such as 12h or 30d", durationParser(maxDays)),
     { "--can": "always", "--folder": "always", "--expires": "always" },
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
       const { can, folder = "", expires } = options;
       const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
-      const made = await session.client().addKey({ label, can, folder, endsAt }, { signal: session.signal });
-      session.output.result(made, [made.keyId, made.secret]);
+      const created = await session.client().addKey({ label, can, folder, endsAt }, { signal: session.signal });
+      session.output.result(created, [created.keyId, created.secret]);
     }),
   );
   withCommonOptions(

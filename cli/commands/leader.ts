@@ -11,13 +11,13 @@ export function addLeader(program: Command): void {
   ).action((node: string | undefined, options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
-      const answer =
+      const result =
         node === undefined
-          ? await session.watcher().cluster({ signal })
+          ? await session.clusterView().cluster({ signal })
           : await session.operator().moveLeadership(node, { signal });
-      const { leader, term } = answer;
+      const { leader, term } = result;
       output.result({ leader, term }, leader ?? output.texts.noLeader);
-      if (leader === null) session.endAs("unavailable");
+      if (leader === null) session.setExitReason("unavailable");
     }),
   );
 }

@@ -1,16 +1,16 @@
 import type { Command } from "commander";
 import { type ConnectionOptions, DepositoClient, DepositoProblem, OperatorClient } from "../../client/index.ts";
-import { namedAuthority, trustAuthority } from "../authority.ts";
+import { loadCaCertificates, trustCaCertificates } from "../authority.ts";
 import { CommandError } from "../command-error.ts";
 import { parseEndpoints } from "../endpoints.ts";
-import { keptSecret } from "../kept-secret.ts";
-import { type Scope, withOptionRules } from "../option-rules.ts";
-import { authorityOption } from "../options.ts";
-import { membersOf, shortPatience, withOtherNodes } from "../other-nodes.ts";
+import { findSavedSecret } from "../kept-secret.ts";
+import { type OptionScope, withOptionRules } from "../option-rules.ts";
+import { caOption } from "../options.ts";
+import { discoverNodes, membersOf, shortRetry } from "../other-nodes.ts";
 import type { Profile } from "../profiles.ts";
 import { register } from "../register.ts";
 import { inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 interface LoginOptions {
   readonly name?: string;
@@ -23,7 +23,7 @@ interface LoginOptions {
   readonly quiet?: boolean;
 }
 
-const newClient: Scope = {
+const newClient: OptionScope = {
   description: "a new client, which needs the address of a node",
   includes: (urls) => urls.length > 0,
 };
@@ -43,7 +43,7 @@ export function addLogin(program: Command): void {
       .option("--label <text>", "what a new client is called in the cluster")
       .option("--operator", "keep the admin token, too")
       .option("--only", "use only the nodes that are named, not the others that they know")
-      .addOption(authorityOption())
+      .addOption(caOption())
       .option("--json", "one JSON object per line, for programs")
       .option("-q, --quiet", "no progress and no notes"),
     {
@@ -62,49 +62,61 @@ export function addLogin(program: Command): void {
 async function login(session: Session, urls: readonly string[], options: LoginOptions): Promise<void> {
   const { output, profiles, signal } = session;
   const { texts } = output;
-  const inUse = urls.length === 0 ? profiles.current : undefined;
-  const standing = inUse === undefined ? undefined : profiles.get(inUse, texts);
-  if (urls.length === 0 && standing === undefined) throw session.notLoggedIn();
-  const ca = namedAuthority(options.ca, process.env, texts) ?? standing?.ca;
-  trustAuthority(ca);
-  const at = { endpoints: standing?.endpoints ?? parseEndpoints(urls.join(",")), retry: shortPatience };
+  const currentName = urls.length === 0 ? profiles.current : undefined;
+  const currentProfile = currentName === undefined ? undefined : profiles.get(currentName, texts);
+  if (urls.length === 0 && currentProfile === undefined) throw session.notLoggedIn();
+  const ca = loadCaCertificates(options.ca, process.env, texts) ?? currentProfile?.ca;
+  trustCaCertificates(ca);
+  const connection = { endpoints: currentProfile?.endpoints ?? parseEndpoints(urls.join(",")), retry: shortRetry };
   const needsToken = options.operator === true || Boolean(process.env["DEPOSITO_ADMIN_TOKEN"]?.trim());
-  const adminToken = needsToken ? await secretFrom(session, "DEPOSITO_ADMIN_TOKEN", texts.ask.adminToken) : undefined;
-  if (options.operator === true) await checkToken(session, at, adminToken ?? "");
-  const { clientId, secret } = await identify(session, at, { clientId: standing?.clientId, ...options }, adminToken);
-  const known = { ...at, clientId, secret };
-  const members = standing === undefined ? [] : membersOf(standing);
+  const adminToken = needsToken
+    ? await readSecret(session, "DEPOSITO_ADMIN_TOKEN", texts.questions.adminToken)
+    : undefined;
+  if (options.operator === true) await checkToken(session, connection, adminToken ?? "");
+  const { clientId, secret } = await obtainCredentials(
+    session,
+    connection,
+    { clientId: currentProfile?.clientId, ...options },
+    adminToken,
+  );
+  const clientOptions = { ...connection, clientId, secret };
+  const members = currentProfile === undefined ? [] : membersOf(currentProfile);
   const nodes =
     options.only === true
-      ? { endpoints: at.endpoints, members: [] }
-      : await withOtherNodes({ ...known, members }, signal);
+      ? { endpoints: connection.endpoints, members: [] }
+      : await discoverNodes({ ...clientOptions, members }, signal);
   // Last, because `profile rotate` may have kept a new secret meanwhile, which the old one must not replace.
-  await new DepositoClient(known).account({ signal });
-  const name = options.name ?? inUse ?? profiles.named ?? "default";
-  const former = standing ?? profiles.find(name);
-  const keptToken = standing !== undefined || former?.clientId === clientId ? former?.adminToken : undefined;
+  await new DepositoClient(clientOptions).account({ signal });
+  const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
+  const previous = currentProfile ?? profiles.find(name);
+  const savedToken = currentProfile !== undefined || previous?.clientId === clientId ? previous?.adminToken : undefined;
   const profile: Profile = {
     ...nodes,
     clientId,
     secret,
     ca,
-    adminToken: options.operator === true ? adminToken : keptToken,
+    adminToken: options.operator === true ? adminToken : savedToken,
   };
   // A profile that the environment names is used here only.
-  const other = profiles.save(name, profile, profiles.named === undefined);
-  if (other !== undefined) output.note(texts.otherKept(other.clientId, other.name));
+  const renamed = profiles.save(name, profile, profiles.environmentProfile === undefined);
+  if (renamed !== undefined) output.note(texts.previousProfileRenamed(renamed.clientId, renamed.name));
   output.result(
     { profile: name, clientId, endpoints: profile.endpoints },
     texts.loggedIn(clientId, profile.endpoints, name),
   );
-  output.note(texts.secretKept(profiles.file));
-  if (standing === undefined && options.clientId === undefined) output.note(texts.keepRecovery(shellWord(name)));
+  output.note(texts.secretSaved(profiles.file));
+  if (currentProfile === undefined && options.clientId === undefined)
+    output.note(texts.saveRecoveryHint(shellQuote(name)));
 }
 
 /** @throws {CommandError} `refused` for a token that is not the cluster's, which would take the place of the right one */
-async function checkToken({ output, signal }: Session, at: ConnectionOptions, adminToken: string): Promise<void> {
+async function checkToken(
+  { output, signal }: Session,
+  connection: ConnectionOptions,
+  adminToken: string,
+): Promise<void> {
   try {
-    await new OperatorClient({ ...at, adminToken }).cluster({ signal });
+    await new OperatorClient({ ...connection, adminToken }).cluster({ signal });
   } catch (error) {
     if (!(error instanceof DepositoProblem) || error.slug !== "unauthenticated") throw error;
     throw new CommandError("refused", output.texts.wrongToken, output.texts.wrongTokenHint);
@@ -112,27 +124,28 @@ async function checkToken({ output, signal }: Session, at: ConnectionOptions, ad
 }
 
 /** The client that was named, with its secret, or a new one. */
-async function identify(
+async function obtainCredentials(
   session: Session,
-  at: ConnectionOptions,
+  connection: ConnectionOptions,
   { clientId, label }: LoginOptions,
   adminToken: string | undefined,
 ): Promise<{ readonly clientId: string; readonly secret: string }> {
-  if (clientId === undefined) return await register({ ...at, label, adminToken }, session.output.texts);
+  if (clientId === undefined) return await register({ ...connection, label, adminToken }, session.output.texts);
   return {
     clientId,
     secret:
-      (await keptSecret(session, at, clientId)) ??
-      (await secretFrom(session, "DEPOSITO_CLIENT_SECRET", session.output.texts.ask.secret)),
+      (await findSavedSecret(session, connection, clientId)) ??
+      (await readSecret(session, "DEPOSITO_CLIENT_SECRET", session.output.texts.questions.secret)),
   };
 }
 
 /** From the environment, or from the person. */
-async function secretFrom({ output, signal }: Session, variable: string, question: string): Promise<string> {
-  const given = process.env[variable]?.trim(); // as other commands take it
-  if (given) return given;
+async function readSecret({ output, signal }: Session, variable: string, question: string): Promise<string> {
+  const value = process.env[variable]?.trim(); // as other commands take it
+  if (value) return value;
   const { texts } = output;
-  if (!process.stdin.isTTY) throw new CommandError("usage", texts.cannotAsk(variable), texts.cannotAskHint(variable));
+  if (!process.stdin.isTTY)
+    throw new CommandError("usage", texts.cannotPrompt(variable), texts.cannotPromptHint(variable));
   const { password } = await texts.prompts();
   return await password({ message: question, mask: true }, { signal });
 }

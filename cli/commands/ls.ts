@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { sizeText, timeText } from "../format.ts";
-import { noneUnder } from "../list-under.ts";
+import { emptyPrefixError } from "../list-under.ts";
 import { withCommonOptions } from "../options.ts";
 import { presentReplicas } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -35,7 +35,7 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   const delimiter = recursive === true ? undefined : "/";
   let isEmpty = true;
   for await (const entry of session.client().list({ prefix, delimiter, signal })) {
-    if (output.isUnheard) return;
+    if (output.isStdoutClosed) return;
     isEmpty = false;
     const name = "prefix" in entry ? entry.prefix : entry.name;
     if (names === true || "prefix" in entry) {
@@ -48,10 +48,13 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
     const count = isLost ? fileStates.lost : isShort ? `${present}/${entry.replicas}` : String(present);
     const size = sizeText(entry.size, locale).padStart(sizeWidth);
     const padding = " ".repeat(Math.max(0, countWidth - count.length));
-    const shown = isShort ? output.styled(isLost ? "red" : "yellow", count) : count;
-    output.result(entry, `${timeText(entry.modifiedAt ?? entry.updatedAt)}  ${size}  ${padding}${shown}  ${name}`);
+    const styledCount = isShort ? output.styled(isLost ? "red" : "yellow", count) : count;
+    output.result(
+      entry,
+      `${timeText(entry.modifiedAt ?? entry.updatedAt)}  ${size}  ${padding}${styledCount}  ${name}`,
+    );
   }
-  if (isEmpty && prefix !== "") throw noneUnder(session, prefix);
+  if (isEmpty && prefix !== "") throw emptyPrefixError(session, prefix);
 }
 
 /** As wide as the widest of its kind, so that lines can be written as they come. */

@@ -1,9 +1,9 @@
 import type { Command } from "commander";
 import type { Together } from "../../client/index.ts";
-import { refusedByNew } from "../existing-name.ts";
-import { failedCondition } from "../found-name.ts";
+import { toAlreadyExistsError } from "../existing-name.ts";
+import { isPreconditionFailure } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
-import { toOtherNames } from "../other-names.ts";
+import { moveOrCopy } from "../other-names.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
 interface MvOptions extends CommonOptions {
@@ -24,11 +24,11 @@ export function addMv(program: Command): void {
     { "--new": "always" },
   ).action((name: string, to: string, options: MvOptions) =>
     inSession(options, (session) =>
-      toOtherNames(session, name, to, {
+      moveOrCopy(session, name, to, {
         command: "mv",
-        does: "moves",
-        one: (from, other, isInFolder) =>
-          moveOne(session, isInFolder ? session.together() : session.client(), from, other, options),
+        verb: "moves",
+        applyToFile: (from, destination, isInFolder) =>
+          moveOne(session, isInFolder ? session.batch() : session.client(), from, destination, options),
       }),
     ),
   );
@@ -47,8 +47,8 @@ async function moveOne(
   let replaced = false;
   // The response does not say whether a file was replaced, so the first request forbids it.
   const { version } = await move(false).catch((error: unknown) => {
-    if (options.new === true) throw refusedByNew(error, to);
-    if (!failedCondition(error)) throw error;
+    if (options.new === true) throw toAlreadyExistsError(error, to);
+    if (!isPreconditionFailure(error)) throw error;
     replaced = true;
     return move(undefined);
   });

@@ -9,7 +9,7 @@ import {
 } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { type WaitOptions, withCommonOptions, withWait } from "../options.ts";
-import { stillWaiting } from "../replicas.ts";
+import { waitTimeoutError } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 import { unsafeFileText } from "../unsafe-files.ts";
 
@@ -20,7 +20,7 @@ interface NodeOptions extends CommonOptions, WaitOptions {
 
 const pollMs = 500;
 /** The most files that are listed if they keep a drain from ending. */
-const mostShown = 10;
+const maxListedFiles = 10;
 
 export function addNode(program: Command): void {
   const node = program
@@ -37,10 +37,10 @@ export function addNode(program: Command): void {
     ),
   ).action((id: string, peer: string, options: NodeOptions) =>
     inSession(options, async (session) => {
-      const answer = await letIn(session, { id, peer: parsePeer(peer) }, options);
+      const result = await addMember(session, { id, peer: parsePeer(peer) }, options);
       // The node that answers may not have applied the change yet.
       const hasCaughtUp = (node: ClusterNodeJson) => node.membership !== "learner" || node.role === "storage";
-      await told(session, answer, options, (node) => node !== undefined && hasCaughtUp(node));
+      await printOrWait(session, result, options, (node) => node !== undefined && hasCaughtUp(node));
     }),
   );
   withCommonOptions(
@@ -60,7 +60,12 @@ export function addNode(program: Command): void {
       const { signal } = session;
       const operator = session.operator();
       if (options.cancel === true)
-        return await told(session, await operator.cancelDrain(id, { signal }), { ...options, wait: false }, () => true);
+        return await printOrWait(
+          session,
+          await operator.cancelDrain(id, { signal }),
+          { ...options, wait: false },
+          () => true,
+        );
       await drain(session, id, options);
     }),
   );
@@ -76,8 +81,8 @@ export function addNode(program: Command): void {
   ).action((id: string, options: NodeOptions) =>
     inSession(options, async (session) => {
       const { acceptDataLoss = false } = options;
-      const answer = await session.operator().removeNode(id, { signal: session.signal, acceptDataLoss });
-      await told(session, answer, options, (node) => node === undefined);
+      const result = await session.operator().removeNode(id, { signal: session.signal, acceptDataLoss });
+      await printOrWait(session, result, options, (node) => node === undefined);
     }),
   );
   addRaiseLevel(node);
@@ -101,7 +106,7 @@ function addRaiseLevel(node: Command): void {
 }
 
 /** Adds a node. With `--wait`, one that is being added already is waited for. */
-async function letIn(session: Session, node: AddNodeRequest, { wait }: NodeOptions): Promise<NodeMembershipJson> {
+async function addMember(session: Session, node: AddNodeRequest, { wait }: NodeOptions): Promise<NodeMembershipJson> {
   const { signal } = session;
   const operator = session.operator();
   try {
@@ -109,10 +114,10 @@ async function letIn(session: Session, node: AddNodeRequest, { wait }: NodeOptio
   } catch (error) {
     if (wait !== true || !(error instanceof DepositoProblem) || error.slug !== "already-a-member") throw error;
     const { nodes } = await operator.cluster({ signal });
-    const known = nodes.find(({ id }) => id === node.id);
+    const member = nodes.find(({ id }) => id === node.id);
     // A member that is not up may be the former node of this id, which must be removed first.
-    if (known?.state !== "up" || known.membership !== "learner") throw error;
-    return known;
+    if (member?.state !== "up" || member.membership !== "learner") throw error;
+    return member;
   }
 }
 
@@ -120,17 +125,18 @@ async function letIn(session: Session, node: AddNodeRequest, { wait }: NodeOptio
 async function drain(session: Session, id: string, options: NodeOptions): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
-  const answer = await session.operator().drain(id, { signal });
+  const result = await session.operator().drain(id, { signal });
   const held: UnsafeFileJson[] = [];
-  for await (const file of session.operator().heldFiles(id, { signal })) if (held.push(file) > mostShown) break;
+  for await (const file of session.operator().heldFiles(id, { signal })) if (held.push(file) > maxListedFiles) break;
   const remedies = new Set(held.flatMap(({ remedy }) => remedy ?? []));
-  const isInVain = remedies.has("add-node");
-  if (options.wait === true && !isInVain) return await told(session, answer, options, isEmpty, texts.drained);
-  const files = held.slice(0, mostShown).map((file) => `  ${unsafeFileText(file, output)}`);
-  const lines = held.length === 0 ? [] : [texts.heldUp(id), ...files, ...(held.length > mostShown ? ["  …"] : [])];
-  output.result({ ...answer, held }, [`${id}  ${texts.drains}`, ...lines]);
+  const isBlocked = remedies.has("add-node");
+  if (options.wait === true && !isBlocked) return await printOrWait(session, result, options, isEmpty, texts.drained);
+  const files = held.slice(0, maxListedFiles).map((file) => `  ${unsafeFileText(file, output)}`);
+  const lines =
+    held.length === 0 ? [] : [texts.drainBlocked(id), ...files, ...(held.length > maxListedFiles ? ["  …"] : [])];
+  output.result({ ...result, held }, [`${id}  ${texts.draining}`, ...lines]);
   for (const remedy of remedies) output.note(`${texts.labels.hint} ${texts.remedies[remedy]}`);
-  if (options.wait === true) session.endAs("unsafe");
+  if (options.wait === true) session.setExitReason("unsafe");
 }
 
 function isEmpty(node: ClusterNodeJson | undefined): boolean {
@@ -138,7 +144,7 @@ function isEmpty(node: ClusterNodeJson | undefined): boolean {
 }
 
 /** Prints the result, and with `--wait` waits until the change has ended. */
-async function told(
+async function printOrWait(
   session: Session,
   { id, membership }: NodeMembershipJson,
   options: NodeOptions,
@@ -148,22 +154,22 @@ async function told(
   const { output, signal } = session;
   const { texts } = output;
   if (options.wait !== true) return output.result({ id, membership }, `${id}  ${texts.memberships[membership]}`);
-  const board = await output.openBoard(1, undefined);
-  const transfer = board.begin(id);
-  const endMs = performance.now() + 1000 * options.waitLimit;
-  let most = 0;
+  const progress = await output.openProgress(1, undefined);
+  const transfer = progress.start(id);
+  const deadlineMs = performance.now() + 1000 * options.waitLimit;
+  let initialReplicas = 0;
   for (;;) {
     const { nodes } = await session.operator().cluster({ signal });
     const node = nodes.find((each) => each.id === id);
     if (isDone(node)) {
-      const now = node?.membership ?? "removed";
-      return output.result({ id, membership: now }, `${id}  ${(node && doneText) ?? texts.memberships[now]}`);
+      const current = node?.membership ?? "removed";
+      return output.result({ id, membership: current }, `${id}  ${(node && doneText) ?? texts.memberships[current]}`);
     }
-    if (performance.now() > endMs) throw stillWaiting(session, id, options);
-    const left = node?.replicas.present ?? 0;
-    most = Math.max(most, left);
-    transfer.moved(most - left, most);
-    transfer.phase(texts.progress.replicasLeft(left));
+    if (performance.now() > deadlineMs) throw waitTimeoutError(session, id, options);
+    const remaining = node?.replicas.present ?? 0;
+    initialReplicas = Math.max(initialReplicas, remaining);
+    transfer.update(initialReplicas - remaining, initialReplicas);
+    transfer.phase(texts.progress.replicasLeft(remaining));
     await delay(pollMs, undefined, { signal });
   }
 }

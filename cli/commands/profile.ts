@@ -1,16 +1,16 @@
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
 import { DepositoClient } from "../../client/index.ts";
-import { trustAuthority } from "../authority.ts";
+import { trustCaCertificates } from "../authority.ts";
 import { CommandError } from "../command-error.ts";
-import { canAsk, confirm } from "../confirm.ts";
+import { canPrompt, confirm } from "../confirm.ts";
 import { sizeText } from "../format.ts";
 import { withOptionRules } from "../option-rules.ts";
-import { shortPatience } from "../other-nodes.ts";
+import { shortRetry } from "../other-nodes.ts";
 import type { Profile } from "../profiles.ts";
-import { recoveryLine } from "../recovery-line.ts";
+import { recoveryCommand } from "../recovery-line.ts";
 import { inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 interface ProfileOptions {
   readonly json?: boolean;
@@ -38,11 +38,12 @@ export function addProfile(program: Command): void {
     .summary("use it from now on")
     .action((name: string, options: ProfileOptions) =>
       inSession(options, async (session) => {
-        find(session, name);
+        requireProfile(session, name);
         session.profiles.use(name);
         session.output.result({ profile: name }, name);
-        const { named } = session.profiles;
-        if (named !== undefined && named !== name) session.output.note(session.output.texts.namedProfile(named));
+        const { environmentProfile } = session.profiles;
+        if (environmentProfile !== undefined && environmentProfile !== name)
+          session.output.note(session.output.texts.profileOverridden(environmentProfile));
       }),
     );
   profile
@@ -63,9 +64,9 @@ export function addProfile(program: Command): void {
     .summary("print the line that brings its client back on any machine: keep it elsewhere")
     .action((name: string | undefined, options: ProfileOptions) =>
       inSession(options, async (session) => {
-        const { endpoints, clientId, secret } = find(session, chosen(session, name));
+        const { endpoints, clientId, secret } = requireProfile(session, resolveProfileName(session, name));
         if (clientId === undefined || secret === undefined) throw session.notLoggedIn();
-        const line = recoveryLine({ endpoints, clientId, secret });
+        const line = recoveryCommand({ endpoints, clientId, secret });
         session.output.result({ clientId, line }, line);
       }),
     );
@@ -73,7 +74,7 @@ export function addProfile(program: Command): void {
     withOptionRules(command.option("--json", "one JSON object per line, for programs"), { "--json": "always" });
 }
 
-function find({ output, profiles }: Session, name: string): Profile {
+function requireProfile({ output, profiles }: Session, name: string): Profile {
   return profiles.get(name, output.texts);
 }
 
@@ -81,79 +82,80 @@ async function list(session: Session): Promise<void> {
   const { output, profiles } = session;
   const { current, names } = profiles;
   if (output.isJson) {
-    for (const name of names) output.result({ ...shown(name, find(session, name)), isCurrent: name === current }, "");
+    for (const name of names)
+      output.result({ ...publicFields(name, requireProfile(session, name)), isCurrent: name === current }, "");
     return;
   }
   if (names.length === 0) throw session.notLoggedIn();
   const rows = names.map((name) => {
-    const { endpoints, clientId } = find(session, name);
+    const { endpoints, clientId } = requireProfile(session, name);
     return [name === current ? "*" : " ", name, clientId ?? "-", endpoints.join(",")];
   });
   const { columns } = output.texts;
   output.result({}, await output.table([" ", columns.profile, columns.client, columns.address], rows));
 }
 
-async function show(session: Session, asked: string | undefined, { secrets }: ProfileOptions): Promise<void> {
+async function show(session: Session, requestedName: string | undefined, { secrets }: ProfileOptions): Promise<void> {
   const { output } = session;
-  const name = chosen(session, asked);
-  const profile = find(session, name);
-  const facts = {
-    ...shown(name, profile),
+  const name = resolveProfileName(session, requestedName);
+  const profile = requireProfile(session, name);
+  const fields = {
+    ...publicFields(name, profile),
     ...(secrets === true ? { secret: profile.secret, adminToken: profile.adminToken } : {}),
   };
-  const lines = Object.entries(facts).filter(([, value]) => value !== undefined);
+  const lines = Object.entries(fields).filter(([, value]) => value !== undefined);
   output.result(
-    facts,
+    fields,
     lines.map(([key, value]) => `${key}: ${String(value)}`),
   );
 }
 
-async function rotate(session: Session, asked: string | undefined): Promise<void> {
+async function rotate(session: Session, requestedName: string | undefined): Promise<void> {
   const { output, profiles } = session;
-  const name = chosen(session, asked);
-  const profile = find(session, name);
+  const name = resolveProfileName(session, requestedName);
+  const profile = requireProfile(session, name);
   const { endpoints, clientId, secret, ca } = profile;
   if (clientId === undefined || secret === undefined) throw session.notLoggedIn();
-  trustAuthority(ca);
+  trustCaCertificates(ca);
   // The key is saved first: after a lost response the next attempt gets the same secret, and if it cannot be saved,
   // nothing was changed.
   const key = profile.rotationKey ?? randomUUID();
   profiles.save(name, { ...profile, rotationKey: key }, false);
   const rotated = await new DepositoClient({ endpoints, clientId, secret }).rotateSecret({ key });
   profiles.save(name, { ...profile, secret: rotated.secret, rotationKey: undefined }, false);
-  output.result({ profile: name, clientId }, output.texts.secretKept(profiles.file));
-  output.note(output.texts.recoveryEnded);
+  output.result({ profile: name, clientId }, output.texts.secretSaved(profiles.file));
+  output.note(output.texts.recoveryInvalidated);
 }
 
 async function remove(session: Session, name: string, { force }: ProfileOptions): Promise<void> {
   const { output, profiles } = session;
   const { texts } = output;
-  const loss = force === true ? undefined : await lossWith(session, find(session, name));
+  const loss = force === true ? undefined : await describeDataLoss(session, requireProfile(session, name));
   if (loss !== undefined) {
-    const hint = texts.onlySecretHint(shellWord(name));
-    if (!canAsk(session)) throw new CommandError("usage", loss, hint);
+    const hint = texts.onlySecretHint(shellQuote(name));
+    if (!canPrompt(session)) throw new CommandError("usage", loss, hint);
     output.note(loss);
     output.note(`${texts.labels.hint} ${hint}`);
-    if (!(await confirm(session, texts.confirmForgetting(name)))) return;
+    if (!(await confirm(session, texts.confirmProfileRemoval(name)))) return;
   }
-  find(session, name);
+  requireProfile(session, name);
   profiles.remove(name);
   output.result({ profile: name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);
 }
 
 /** What would be out of reach for ever without this profile; undefined for nothing. */
-async function lossWith({ output, profiles, signal }: Session, profile: Profile): Promise<string | undefined> {
+async function describeDataLoss({ output, profiles, signal }: Session, profile: Profile): Promise<string | undefined> {
   const { endpoints, clientId, secret, ca } = profile;
   if (clientId === undefined || secret === undefined) return undefined;
-  trustAuthority(ca);
-  const holders = profiles.names.filter((name) => {
+  trustCaCertificates(ca);
+  const profilesWithSecret = profiles.names.filter((name) => {
     const other = profiles.find(name);
     return other?.clientId === clientId && other.secret === secret;
   });
-  if (holders.length > 1) return undefined;
+  if (profilesWithSecret.length > 1) return undefined;
   const { texts } = output;
   try {
-    const { files, bytes } = await new DepositoClient({ endpoints, clientId, secret, retry: shortPatience }).account({
+    const { files, bytes } = await new DepositoClient({ endpoints, clientId, secret, retry: shortRetry }).account({
       signal,
     });
     return files === 0 ? undefined : texts.onlySecret(clientId, files, sizeText(bytes, texts.locale));
@@ -164,12 +166,12 @@ async function lossWith({ output, profiles, signal }: Session, profile: Profile)
 }
 
 /** The one that was named, or the one in use. */
-function chosen(session: Session, asked: string | undefined): string {
-  const name = asked ?? session.profiles.current;
+function resolveProfileName(session: Session, requestedName: string | undefined): string {
+  const name = requestedName ?? session.profiles.current;
   if (name === undefined) throw session.notLoggedIn();
   return name;
 }
 
-function shown(name: string, { endpoints, clientId, adminToken }: Profile) {
+function publicFields(name: string, { endpoints, clientId, adminToken }: Profile) {
   return { profile: name, endpoints, clientId, isOperator: adminToken !== undefined };
 }

@@ -2,11 +2,11 @@ import type { Command } from "commander";
 import { DepositoProblem, type PublicFolderJson, type Publishing } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import { isForbidden } from "../found-name.ts";
-import type { Scope } from "../option-rules.ts";
-import { inFolder, withCommonOptions } from "../options.ts";
+import type { OptionScope } from "../option-rules.ts";
+import { toFolderPrefix, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 interface PublishOptions extends CommonOptions {
   readonly as?: string;
@@ -15,7 +15,7 @@ interface PublishOptions extends CommonOptions {
   readonly error?: string;
 }
 
-const aFolder: Scope = { description: "publishing a folder", includes: (folders) => folders.length > 0 };
+const folderScope: OptionScope = { description: "publishing a folder", includes: (folders) => folders.length > 0 };
 
 export function addPublish(program: Command): void {
   withCommonOptions(
@@ -31,25 +31,30 @@ export function addPublish(program: Command): void {
       .option("--list", "everyone may list the names, too; without a folder: list the public folders")
       .option("--index <file>", "what is shown of a folder, such as index.html")
       .option("--error <file>", "what is shown in place of a missing file, such as 404.html"),
-    { "--as": { only: aFolder }, "--index": { only: aFolder }, "--error": { only: aFolder }, "--list": "always" },
+    {
+      "--as": { only: folderScope },
+      "--index": { only: folderScope },
+      "--error": { only: folderScope },
+      "--list": "always",
+    },
   ).action((folder: string | undefined, options: PublishOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
       const client = session.client();
       if (folder === undefined) {
         const folders = await client.publicFolders({ signal });
-        if (output.isJson) for (const each of folders) output.result(each, "");
+        if (output.isJson) for (const entry of folders) output.result(entry, "");
         else output.result(folders, await tableOf(folders.filter(isPublic), output));
         return;
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
-      const terms: Publishing = { name, list, indexPage, errorPage };
-      const made = await client.publish(requireFolder(folder), terms, { signal }).catch((error: unknown) => {
+      const settings: Publishing = { name, list, indexPage, errorPage };
+      const publication = await client.publish(requireFolder(folder), settings, { signal }).catch((error: unknown) => {
         if (name !== undefined || !isBadName(error)) throw error;
-        throw new CommandError("failed", output.texts.noPublicName(folder), output.texts.noPublicNameHint);
+        throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);
       });
-      output.result(made, made.url ?? made.name);
-      if (made.url === null) output.note("No node speaks S3, so nobody can ask for it yet.");
+      output.result(publication, publication.url ?? publication.name);
+      if (publication.url === null) output.note("No node speaks S3, so nobody can ask for it yet.");
     }),
   );
 }
@@ -63,8 +68,8 @@ export function addUnpublish(program: Command): void {
         "Ends what everyone may do in a folder and the folders in it, by the ACLs of S3, too. Their public names are free again.\n" +
           "It is refused while a folder above makes files in it public.",
       ),
-  ).action((given: string, options: CommonOptions) =>
-    inSession(options, (session) => unpublish(session, requireFolder(given))),
+  ).action((typedFolder: string, options: CommonOptions) =>
+    inSession(options, (session) => unpublish(session, requireFolder(typedFolder))),
   );
 }
 
@@ -73,27 +78,29 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   const { texts } = output;
   const client = session.client();
   const published = async () => (await client.publicFolders({ signal })).filter(isPublic);
-  const before = (await published()).map((each) => each.folder);
+  const before = (await published()).map((entry) => entry.folder);
   await client.unpublish(folder, { signal }).catch((error: unknown) => {
     if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
-    const above = before.findLast((each) => each !== folder && folder.startsWith(each) && error.detail.includes(each));
-    throw above === undefined
+    const parent = before.findLast(
+      (entry) => entry !== folder && folder.startsWith(entry) && error.detail.includes(entry),
+    );
+    throw parent === undefined
       ? error
-      : new CommandError("refused", error.detail, texts.unpublishAbove(shellWord(above)));
+      : new CommandError("refused", error.detail, texts.unpublishParentHint(shellQuote(parent)));
   });
   // A node of an earlier release ends only the folder's own publication, and does not refuse.
-  const left = (await published())
-    .filter((each) => each.folder.startsWith(folder) || (each.files === "all" && folder.startsWith(each.folder)))
-    .map((each) => each.folder);
-  const ended = before.filter((each) => each !== folder && each.startsWith(folder) && !left.includes(each));
-  const wasPublic = before.some((each) => each.startsWith(folder) || folder.startsWith(each));
+  const remaining = (await published())
+    .filter((entry) => entry.folder.startsWith(folder) || (entry.files === "all" && folder.startsWith(entry.folder)))
+    .map((entry) => entry.folder);
+  const ended = before.filter((entry) => entry !== folder && entry.startsWith(folder) && !remaining.includes(entry));
+  const wasPublic = before.some((entry) => entry.startsWith(folder) || folder.startsWith(entry));
   // A mistyped folder must not look like a success while the intended one stays public.
   const lines = wasPublic
-    ? [folder, ...ended.map(texts.unpublishedBelow)]
+    ? [folder, ...ended.map(texts.unpublishedSubfolder)]
     : [texts.nothingWasPublic(folder), ...before.map(texts.stillPublic)];
   output.result({ folder, published: false, ended, wasPublic }, lines);
-  for (const each of left)
-    session.fail(new CommandError("conflict", texts.stillPublic(each), texts.unpublishAbove(shellWord(each))));
+  for (const entry of remaining)
+    session.fail(new CommandError("conflict", texts.stillPublic(entry), texts.unpublishParentHint(shellQuote(entry))));
 }
 
 function isBadName(error: unknown): boolean {
@@ -102,7 +109,7 @@ function isBadName(error: unknown): boolean {
 
 /** @throws {CommandError} `usage` */
 function requireFolder(text: string): string {
-  const folder = inFolder(text);
+  const folder = toFolderPrefix(text);
   if (folder !== "") return folder;
   throw new CommandError("usage", "all files cannot be public at once", "name a folder: deposito publish photos/");
 }
@@ -113,7 +120,7 @@ function isPublic({ files, list }: PublicFolderJson): boolean {
 }
 
 function tableOf(folders: readonly PublicFolderJson[], output: Output): Promise<readonly string[]> {
-  const { columns, everyoneReads: reads } = output.texts;
+  const { columns, publicAccess: reads } = output.texts;
   return output.table(
     [columns.folder, columns.address, reads.title],
     folders.map(({ folder, name, url, files, list }) => [

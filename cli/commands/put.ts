@@ -4,32 +4,32 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import type { DepositAnswerJson } from "../../client/index.ts";
 import { orAborted } from "../../client/pause.ts";
-import { SteadyPieces } from "../../client/steady-pieces.ts";
+import { KeepAliveStream } from "../../client/steady-pieces.ts";
 import { CommandError } from "../command-error.ts";
-import { outputOf } from "../command-output.ts";
-import { deposit, depositFile } from "../deposit-file.ts";
+import { streamShellOutput } from "../command-output.ts";
+import { depositFile, depositSource } from "../deposit-file.ts";
 import { sizeText } from "../format.ts";
-import { unlessMissing } from "../found-name.ts";
+import { unlessNotFound } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
-import { type KnownFile, withRecords } from "../known-files.ts";
-import { findLocalFiles, type LocalFile, searchOf, streamOf } from "../local-files.ts";
+import { type FileWithRecord, withRecords } from "../known-files.ts";
+import { findLocalFiles, type LocalFile, openReadStream, searchOptionsFor } from "../local-files.ts";
 import {
-  copyLinks,
-  entityTag,
-  fieldText,
+  copyLinksOption,
+  integerParser,
+  parseEntityTag,
+  parseHeaderValue,
   type WaitOptions,
-  wholeNumber,
   withCommonOptions,
   withWait,
 } from "../options.ts";
-import { paceOf } from "../pace.ts";
-import type { Transfer } from "../progress.ts";
+import { concurrencyFor } from "../pace.ts";
+import type { TransferProgress } from "../progress.ts";
 import { limitRate, type RateOptions } from "../rate-limit.ts";
-import { endUnsafe, type Remedy, refuseMissing, replicasText } from "../replicas.ts";
+import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
-import type { DepositWishes } from "../standing-file.ts";
-import { steadyInput } from "../steady-file.ts";
+import { shellQuote } from "../shell-word.ts";
+import type { DepositSettings } from "../standing-file.ts";
+import { stableInput } from "../steady-file.ts";
 
 interface PutOptions extends CommonOptions, RateOptions, WaitOptions {
   readonly name?: string;
@@ -55,19 +55,19 @@ export function addPut(program: Command): void {
             "Links in a folder are followed as far as they stay in it.\n" +
             "What is there already, byte for byte, is not sent again, but its age is renewed; an interrupted command can be repeated.",
         )
-        .option("-r, --replicas <count>", "how many replicas to keep", wholeNumber(1))
+        .option("-r, --replicas <count>", "how many replicas to keep", integerParser(1))
         .option("-n, --name <name>", "the name in the cluster, for one file or standard input")
         .option("--prefix <text>", "comes before every name, such as photos/")
-        .option("--type <media-type>", "instead of what the name's ending says", fieldText)
-        .option("--description <text>", "what it is, in a line of text", oneLine),
+        .option("--type <media-type>", "instead of what the name's ending says", parseHeaderValue)
+        .option("--description <text>", "what it is, in a line of text", parseSingleLine),
       "end only when every replica is there",
     )
       .option("--new", "only if there is no such file yet")
-      .option("--if-match <etag>", "replace only the file with this entity tag", entityTag)
-      .option(...copyLinks)
+      .option("--if-match <etag>", "replace only the file with this entity tag", parseEntityTag)
+      .option(...copyLinksOption)
       .option("--from-command <command>", "deposit what it writes, under --name, if it ends well")
       .option(...limitRate)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", wholeNumber(1, 64)),
+      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
     {
       "--replicas": "always",
       "--name": "always",
@@ -84,13 +84,13 @@ export function addPut(program: Command): void {
   ).action((paths: string[], options: PutOptions) => inSession(options, (session) => put(session, paths, options)));
 }
 
-function oneLine(text: string): string {
+function parseSingleLine(text: string): string {
   if (!/\p{Cc}/u.test(text)) return text;
   throw new InvalidArgumentError("It must be one line of text.");
 }
 
 async function put(session: Session, paths: readonly string[], options: PutOptions): Promise<void> {
-  const wishes: DepositWishes = {
+  const settings: DepositSettings = {
     replicas: options.replicas,
     contentType: options.type,
     description: options.description,
@@ -100,30 +100,30 @@ async function put(session: Session, paths: readonly string[], options: PutOptio
   };
   const files = isFromCommand(paths, options)
     ? [{ path: "-", name: `${options.prefix ?? ""}${options.name}`, sizeBytes: undefined }]
-    : await findLocalFiles(paths, options, searchOf(session, options));
+    : await findLocalFiles(paths, options, searchOptionsFor(session, options));
   if (files.length === 0 && session.exitCode === 0) session.output.note(session.output.texts.noFiles(paths.join(", ")));
-  const sumBytes = sumOf(files);
-  const board = await session.output.openBoard(files.length, sumBytes);
-  const parallel = options.parallel ?? paceOf(files.length, sumBytes);
+  const totalBytes = totalSize(files);
+  const progress = await session.output.openProgress(files.length, totalBytes);
+  const parallel = options.parallel ?? concurrencyFor(files.length, totalBytes);
   const remedies = new Set<Remedy>();
   await inParallel(
     withRecords(session, files),
     parallel,
-    async (known) => {
-      const transfer = board.begin(known.file.name);
-      await session.attempt(known.file.path, async () => {
-        const answer =
-          known.file.sizeBytes === undefined
-            ? await depositStream(session, known, wishes, transfer, options.fromCommand)
-            : await depositFile(session, known, wishes, transfer);
-        if (answer.remedy !== undefined && isBelowDeposit(answer)) remedies.add(answer.remedy);
-        tell(session, answer, options);
+    async (entry) => {
+      const transfer = progress.start(entry.file.name);
+      await session.attempt(entry.file.path, async () => {
+        const result =
+          entry.file.sizeBytes === undefined
+            ? await depositStream(session, entry, settings, transfer, options.fromCommand)
+            : await depositFile(session, entry, settings, transfer);
+        if (result.remedy !== undefined && lacksReplicaMajority(result)) remedies.add(result.remedy);
+        printResult(session, result, options);
       });
       transfer.end();
     },
     ({ file }) => file.sizeBytes ?? 0,
   );
-  endUnsafe(session, remedies);
+  reportRemedies(session, remedies);
 }
 
 /** @throws {CommandError} `usage` where it is not clear what to deposit */
@@ -141,12 +141,12 @@ function isFromCommand(paths: readonly string[], { fromCommand, name }: PutOptio
  * Whether a file whose bytes were not sent has fewer replicas than a new deposit would: then its original is still needed.
  * Those of a new count have only just begun to be made.
  */
-function isBelowDeposit({ outcome, replicas, placement }: DepositAnswerJson): boolean {
-  const made = placement.filter(({ state }) => state === "present" || state === "away").length;
-  return outcome !== "replicas-changed" && made <= Math.floor(replicas / 2);
+function lacksReplicaMajority({ outcome, replicas, placement }: DepositAnswerJson): boolean {
+  const existing = placement.filter(({ state }) => state === "present" || state === "away").length;
+  return outcome !== "replicas-changed" && existing <= Math.floor(replicas / 2);
 }
 
-function sumOf(files: readonly LocalFile[]): number | undefined {
+function totalSize(files: readonly LocalFile[]): number | undefined {
   return files.reduce<number | undefined>(
     (sum, { sizeBytes }) => (sum === undefined || sizeBytes === undefined ? undefined : sum + sizeBytes),
     0,
@@ -156,49 +156,50 @@ function sumOf(files: readonly LocalFile[]): number | undefined {
 /** Deposits a stream, which can be read once and may pause for long, such as a pipe from `sort`. */
 async function depositStream(
   session: Session,
-  { file: { path, name } }: KnownFile,
-  wishes: DepositWishes,
-  transfer: Transfer,
+  { file: { path, name } }: FileWithRecord,
+  settings: DepositSettings,
+  transfer: TransferProgress,
   command: string | undefined,
 ): Promise<DepositAnswerJson> {
-  const stream = command === undefined ? streamOf(path) : Readable.from(outputOf(command, session.signal));
+  const stream =
+    command === undefined ? openReadStream(path) : Readable.from(streamShellOutput(command, session.signal));
   let isEmpty = true;
-  const pieces = async function* (): AsyncGenerator<Uint8Array> {
-    for await (const piece of stream === process.stdin ? steadyInput(stream, process.stdin.fd) : stream) {
-      isEmpty &&= piece.byteLength === 0;
-      yield piece;
+  const chunks = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const chunk of stream === process.stdin ? stableInput(stream, process.stdin.fd) : stream) {
+      isEmpty &&= chunk.byteLength === 0;
+      yield chunk;
     }
-    await delay(signalsArriveMs, undefined, { signal: session.signal }); // else it was cut off
+    await delay(signalGraceMs, undefined, { signal: session.signal }); // else it was cut off
   };
   try {
-    const source = new SteadyPieces(pieces());
-    await orAborted(source.gather(), session.signal);
+    const source = new KeepAliveStream(chunks());
+    await orAborted(source.prefill(), session.signal);
     if (isEmpty && path !== devNull && command === undefined) await refuseToEmpty(session, name);
-    return await deposit(session, { name, source }, wishes, transfer);
+    return await depositSource(session, { name, source }, settings, transfer);
   } finally {
     stream.destroy(); // an open pipe would keep this command alive
   }
 }
 
 /** One Ctrl-C or shutdown ends a whole pipeline, and the end of the stream may be seen before this command's own signal. */
-const signalsArriveMs = 100;
+const signalGraceMs = 100;
 
 /** A pipe does not tell that the program before it failed (`pg_dump shop | deposito put -`). @throws {CommandError} `conflict` */
 async function refuseToEmpty(session: Session, name: string): Promise<void> {
   const { texts } = session.output;
-  const record = await unlessMissing(session.client().stat(name, { signal: session.signal }));
+  const record = await unlessNotFound(session.client().stat(name, { signal: session.signal }));
   if (record === undefined || record.size === 0) return;
   const size = sizeText(record.size, texts.locale);
-  throw new CommandError("conflict", texts.nothingCame(name, size), texts.nothingCameHint(shellWord(name)));
+  throw new CommandError("conflict", texts.emptyInput(name, size), texts.emptyInputHint(shellQuote(name)));
 }
 
-function tell(session: Session, answer: DepositAnswerJson, options: PutOptions): void {
+function printResult(session: Session, result: DepositAnswerJson, options: PutOptions): void {
   const { output } = session;
   const { texts } = output;
-  const { name, size, outcome } = answer;
+  const { name, size, outcome } = result;
   output.result(
-    answer,
-    `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(answer, texts)}`,
+    result,
+    `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(result, texts)}`,
   );
-  refuseMissing(session, answer, options);
+  requireAllReplicas(session, result, options);
 }

@@ -1,15 +1,15 @@
 import type { Command } from "commander";
 import type { EditPlanJson, FileRecordJson } from "../../client/index.ts";
 import { sizeText } from "../format.ts";
-import { byName } from "../found-name.ts";
+import { withResolvedName } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
-import { listUnder, surveyUnder } from "../list-under.ts";
-import { type WaitOptions, wholeNumber, withCommonOptions, withWait } from "../options.ts";
-import { Pace, togetherAtOnce } from "../pace.ts";
-import type { Transfer } from "../progress.ts";
-import { refuseMissing, replicasText, untilReplicated } from "../replicas.ts";
+import { listPrefix, scanPrefix } from "../list-under.ts";
+import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../options.ts";
+import { AdaptiveConcurrency, batchConcurrency } from "../pace.ts";
+import type { TransferProgress } from "../progress.ts";
+import { replicasText, requireAllReplicas, waitForReplicas } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 interface ReplicasOptions extends CommonOptions, WaitOptions {
   readonly dryRun?: boolean;
@@ -21,7 +21,7 @@ export function addReplicas(program: Command): void {
       program
         .command("replicas")
         .argument("<name>", "of the file, or of a folder, with / at its end")
-        .argument("<count>", "how many to keep from now on", wholeNumber(1))
+        .argument("<count>", "how many to keep from now on", integerParser(1))
         .summary("change how many replicas of a file are kept")
         .description(
           "Changes how many replicas of a file are kept, or of each file in a folder.\n" +
@@ -39,28 +39,32 @@ export function addReplicas(program: Command): void {
   );
 }
 
-const ofFolder = (folder: string): string => {
-  return `deposito replicas ${shellWord(folder)} COUNT changes that of each file in it`;
+const folderHint = (folder: string): string => {
+  return `deposito replicas ${shellQuote(folder)} COUNT changes that of each file in it`;
 };
 
 /** Changes the count of each file in a folder, and says before what comes of it. */
 async function changeFolder(session: Session, folder: string, count: number, options: ReplicasOptions): Promise<void> {
-  const client = session.together();
+  const client = session.batch();
   const { output } = session;
-  const size = (some: number) => sizeText(some, output.texts.locale);
+  const size = (byteCount: number) => sizeText(byteCount, output.texts.locale);
   const changed = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
-  const { files, bytes } = await surveyUnder(session, folder, (record) => {
+  const { files, bytes } = await scanPrefix(session, folder, (record) => {
     changed.files += record.replicas === count ? 0 : 1;
     changed.bytesToCopy += record.size * Math.max(0, count - record.replicas);
     changed.bytesToFree += record.size * Math.max(0, record.replicas - count);
   });
   if (changed.files > 0)
-    output.note(output.texts.recounts(changed.files, size(changed.bytesToCopy), size(changed.bytesToFree)));
-  const board = await session.output.openBoard(files, bytes);
-  await inParallel(listUnder(session, folder), togetherAtOnce, async ({ name }) => {
-    const transfer = board.begin(name);
+    output.note(output.texts.replicaChangeSummary(changed.files, size(changed.bytesToCopy), size(changed.bytesToFree)));
+  const progress = await session.output.openProgress(files, bytes);
+  await inParallel(listPrefix(session, folder), batchConcurrency, async ({ name }) => {
+    const transfer = progress.start(name);
     await session.attempt(name, async () => {
-      report(session, await waited(session, await client.edit(name, { replicas: count }), options, transfer), options);
+      printResult(
+        session,
+        await waitIfRequested(session, await client.edit(name, { replicas: count }), options, transfer),
+        options,
+      );
     });
     transfer.end();
   });
@@ -72,53 +76,62 @@ async function planFolder(session: Session, folder: string, count: number): Prom
   const copyTo = new Map<string, EditPlanJson["copyTo"][number]>();
   const freeOn = new Map<string, EditPlanJson["freeOn"][number]>();
   let [bytesToCopy, bytesToFree] = [0, 0];
-  await surveyUnder(session, folder);
-  await inParallel(listUnder(session, folder), new Pace(), async ({ name }) => {
+  await scanPrefix(session, folder);
+  await inParallel(listPrefix(session, folder), new AdaptiveConcurrency(), async ({ name }) => {
     await session.attempt(name, async () => {
       const planned = await session.client().planEdit(name, { replicas: count }, { signal });
-      for (const place of planned.copyTo) copyTo.set(place.node, place);
-      for (const place of planned.freeOn) freeOn.set(place.node, place);
+      for (const target of planned.copyTo) copyTo.set(target.node, target);
+      for (const target of planned.freeOn) freeOn.set(target.node, target);
       bytesToCopy += planned.bytesToCopy;
       bytesToFree += planned.bytesToFree;
     });
   });
   const nodes = { copyTo: [...copyTo.values()], freeOn: [...freeOn.values()] };
-  const answer = { replicas: count, bytesToCopy, bytesToFree, ...nodes };
-  output.result({ name: folder, ...answer }, describePlan(session, answer));
+  const result = { replicas: count, bytesToCopy, bytesToFree, ...nodes };
+  output.result({ name: folder, ...result }, describePlan(session, result));
 }
 
-async function waited(session: Session, record: FileRecordJson, options: ReplicasOptions, transfer: Transfer) {
-  return options.wait === true ? await untilReplicated(session, record, transfer, 1000 * options.waitLimit) : record;
+async function waitIfRequested(
+  session: Session,
+  record: FileRecordJson,
+  options: ReplicasOptions,
+  transfer: TransferProgress,
+) {
+  return options.wait === true ? await waitForReplicas(session, record, transfer, 1000 * options.waitLimit) : record;
 }
 
-function report(session: Session, record: FileRecordJson, options: ReplicasOptions): void {
+function printResult(session: Session, record: FileRecordJson, options: ReplicasOptions): void {
   const { output } = session;
   const nodes = record.placement.map(({ node }) => node).join(", ");
   output.result(record, `${record.name}  ${replicasText(record, output.texts)}  ${nodes}`);
-  refuseMissing(session, record, options);
+  requireAllReplicas(session, record, options);
 }
 
 async function change(session: Session, name: string, count: number, options: ReplicasOptions): Promise<void> {
   const { output, signal } = session;
-  const record = await byName(
+  const record = await withResolvedName(
     session,
     name,
-    (found) => session.client().edit(found, { replicas: count }, { signal }),
-    ofFolder,
+    (resolvedName) => session.client().edit(resolvedName, { replicas: count }, { signal }),
+    folderHint,
   );
-  const board = options.wait === true ? await output.openBoard(1, record.size) : undefined;
-  report(session, board === undefined ? record : await waited(session, record, options, board.begin(name)), options);
+  const progress = options.wait === true ? await output.openProgress(1, record.size) : undefined;
+  printResult(
+    session,
+    progress === undefined ? record : await waitIfRequested(session, record, options, progress.start(name)),
+    options,
+  );
 }
 
 async function plan(session: Session, name: string, count: number): Promise<void> {
   const { output, signal } = session;
-  const answer = await byName(
+  const result = await withResolvedName(
     session,
     name,
-    (found) => session.client().planEdit(found, { replicas: count }, { signal }),
-    ofFolder,
+    (resolvedName) => session.client().planEdit(resolvedName, { replicas: count }, { signal }),
+    folderHint,
   );
-  output.result({ name, ...answer }, describePlan(session, answer));
+  output.result({ name, ...result }, describePlan(session, result));
 }
 
 function describePlan({ output }: Session, { copyTo, freeOn, bytesToCopy, bytesToFree }: EditPlanJson): string[] {

@@ -1,16 +1,16 @@
 import type { Command } from "commander";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
-import { canAsk, confirm } from "../confirm.ts";
-import { failedCondition, insteadOf, isMissing, unlessMissing } from "../found-name.ts";
+import { canPrompt, confirm } from "../confirm.ts";
+import { findSimilarName, isNotFound, isPreconditionFailure, unlessNotFound } from "../found-name.ts";
 import { inParallel } from "../in-parallel.ts";
-import { hasAny, listUnder, noneUnder } from "../list-under.ts";
+import { emptyPrefixError, hasAny, listPrefix } from "../list-under.ts";
 import { lockText } from "../lock-text.ts";
-import { entityTag, withCommonOptions } from "../options.ts";
-import { togetherAtOnce } from "../pace.ts";
-import { changedMeanwhile, purgeFolder, purgeNames, removeVersions } from "../purge.ts";
+import { parseEntityTag, withCommonOptions } from "../options.ts";
+import { batchConcurrency } from "../pace.ts";
+import { concurrentChangeError, purgeFolder, purgeNames, removeVersions } from "../purge.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { shellWord, spelledOut } from "../shell-word.ts";
+import { shellQuote, shellQuoteAscii } from "../shell-word.ts";
 
 interface RmOptions extends CommonOptions {
   readonly recursive?: boolean;
@@ -31,7 +31,7 @@ export function addRm(program: Command): void {
       .option("-r, --recursive", "folders with everything under them; asks first, unless --force is given")
       .option("-f, --force", "do not ask, and do not mind what is not there")
       .option("--forever", "with all former versions, so that nothing can be had back; also of files that are removed")
-      .option("--if-match <etag>", "only while the file has this entity tag", entityTag),
+      .option("--if-match <etag>", "only while the file has this entity tag", parseEntityTag),
     { "--recursive": "always", "--force": "always", "--forever": "always", "--if-match": "always" },
   ).action((names: string[], options: RmOptions) => inSession(options, (session) => rm(session, names, options)));
 }
@@ -56,20 +56,20 @@ async function removeNamed(session: Session, name: string, options: RmOptions): 
       (await hasAny(versionsToDelete(session, `${name}/`, options)));
     if (options.recursive === true && (await hasFolder()))
       return await removeFolder(session, `${name}/`, options, name);
-    const record = await unlessMissing(session.client().stat(name, { signal }));
+    const record = await unlessNotFound(session.client().stat(name, { signal }));
     // A file that does not exist matches no entity tag, so its versions stay.
     const isUnmatched = record === undefined && options.ifMatch !== undefined;
     await removeOne(session, record ?? { name }, isUnmatched ? { ...options, forever: false } : options);
   } catch (error) {
-    if (!isMissing(error)) throw error;
-    const other = await insteadOf(session, name);
-    if (other === `${name}/`) return await removeFolder(session, other, options);
+    if (!isNotFound(error)) throw error;
+    const alternative = await findSimilarName(session, name);
+    if (alternative === `${name}/`) return await removeFolder(session, alternative, options);
     if (options.force === true) return;
-    if (other === undefined) throw error;
+    if (alternative === undefined) throw error;
     throw new CommandError(
       "notFound",
       `there is no ${name}, but one that looks the same`,
-      `deposito rm ${spelledOut(other)} means that one`,
+      `deposito rm ${shellQuoteAscii(alternative)} means that one`,
     );
   }
 }
@@ -79,35 +79,36 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   const { output, signal } = session;
   const { texts } = output;
   if (options.recursive !== true)
-    throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellWord(prefix)));
-  const file = name === undefined ? undefined : await unlessMissing(session.client().stat(name, { signal }));
+    throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellQuote(prefix)));
+  const file = name === undefined ? undefined : await unlessNotFound(session.client().stat(name, { signal }));
   const versions = () => versionsToDelete(session, prefix, options, name);
   // A file that came or changed after the question was asked is not what was confirmed.
   let confirmedUpTo = Number.POSITIVE_INFINITY;
   if (options.force !== true) {
-    const [files, former] = [await tally(listUnder(session, prefix)), await tally(versions())];
-    if (files.count + former.count === 0) throw noneUnder(session, prefix);
-    if (!(await isConfirmed(session, prefix, { files: files.count, versions: former.count }, file?.name))) return;
-    confirmedUpTo = Math.max(files.newest, former.newest);
+    const [files, noncurrent] = [await tally(listPrefix(session, prefix)), await tally(versions())];
+    if (files.count + noncurrent.count === 0) throw emptyPrefixError(session, prefix);
+    if (!(await confirmRemoval(session, prefix, { files: files.count, versions: noncurrent.count }, file?.name)))
+      return;
+    confirmedUpTo = Math.max(files.newest, noncurrent.newest);
   }
-  const client = session.together();
+  const client = session.batch();
   if (file !== undefined) await removeListed(session, file, options, client);
-  else if (name !== undefined && purges(options))
+  else if (name !== undefined && shouldPurge(options))
     await purgeNames(session, session.client().versions.history(name, { signal }), { confirmedUpTo });
   const removed = new Set<string>();
   let isEmptied = true;
-  const ofFile = purges(options) ? { ...options, forever: false } : options;
-  await inParallel(listUnder(session, prefix), togetherAtOnce, async (record) => {
-    if (record.version > confirmedUpTo) session.fail(changedMeanwhile(record), record.name);
-    const isGone = record.version <= confirmedUpTo && (await removeListed(session, record, ofFile, client));
-    if (!isGone) isEmptied = false;
-    else if (purges(options)) removed.add(record.name);
+  const fileOptions = shouldPurge(options) ? { ...options, forever: false } : options;
+  await inParallel(listPrefix(session, prefix), batchConcurrency, async (record) => {
+    if (record.version > confirmedUpTo) session.fail(concurrentChangeError(record), record.name);
+    const isRemoved = record.version <= confirmedUpTo && (await removeListed(session, record, fileOptions, client));
+    if (!isRemoved) isEmptied = false;
+    else if (shouldPurge(options)) removed.add(record.name);
   });
-  if (purges(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
+  if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
 }
 
 /** Whether the histories of names without a file go too. A deleted file matches no `--if-match`. */
-function purges({ forever, ifMatch }: RmOptions): boolean {
+function shouldPurge({ forever, ifMatch }: RmOptions): boolean {
   return forever === true && ifMatch === undefined;
 }
 
@@ -118,7 +119,7 @@ async function* versionsToDelete(
   options: RmOptions,
   name?: string,
 ): AsyncGenerator<FileVersion> {
-  if (!purges(options)) return;
+  if (!shouldPurge(options)) return;
   const { signal } = session;
   const { versions } = session.client();
   if (name !== undefined)
@@ -142,24 +143,24 @@ async function removeListed(
   client: Remover,
 ): Promise<boolean> {
   const { name, etag } = record;
-  let isGone = false;
+  let isRemoved = false;
   await session.attempt(name, async () => {
     await removeOne(session, record, { ifMatch: ifMatch ?? etag, forever }, client).catch((error: unknown) => {
-      if (isMissing(error)) return; // removed by another client meanwhile
-      if (ifMatch !== undefined || !failedCondition(error)) throw error;
-      throw changedMeanwhile(record);
+      if (isNotFound(error)) return; // removed by another client meanwhile
+      if (ifMatch !== undefined || !isPreconditionFailure(error)) throw error;
+      throw concurrentChangeError(record);
     });
-    isGone = true;
+    isRemoved = true;
   });
-  return isGone;
+  return isRemoved;
 }
 
 /** False: nothing was there. */
-async function isDone(removal: Promise<void>): Promise<boolean> {
+async function didRemove(removal: Promise<void>): Promise<boolean> {
   return await removal.then(
     () => true,
     (error: unknown) => {
-      if (isMissing(error)) return false;
+      if (isNotFound(error)) return false;
       throw error;
     },
   );
@@ -177,17 +178,17 @@ async function removeOne(
   const removal = client.remove(name, { ifMatch, signal });
   if (forever !== true) await removal;
   else {
-    const wasThere = await isDone(removal);
+    const existed = await didRemove(removal);
     // A file without former versions is gone as well.
     const versions = removeVersions(session, name);
-    if ((await (wasThere ? unlessMissing(versions) : versions)) === false) return;
+    if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;
   }
   const lock = lockText(more, output.texts);
-  const stays = lock === undefined ? "" : `  (${output.texts.staysLocked(lock)})`;
-  output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}${stays}`);
+  const lockNote = lock === undefined ? "" : `  (${output.texts.keptAsLockedVersion(lock)})`;
+  output.result({ name, outcome: "removed" }, `${output.texts.outcomes.removed}  ${name}${lockNote}`);
 }
 
-async function isConfirmed(
+async function confirmRemoval(
   session: Session,
   prefix: string,
   { files, versions }: { readonly files: number; readonly versions: number },
@@ -195,11 +196,15 @@ async function isConfirmed(
 ): Promise<boolean> {
   const { output } = session;
   const { texts } = output;
-  const which = file === undefined ? undefined : texts.fileOrFolder(shellWord(file), shellWord(prefix));
-  const forever = versions === 0 ? [] : [texts.versionsForever(versions)];
-  if (!canAsk(session))
-    throw new CommandError("usage", [texts.needsForce(prefix, files, file), ...forever], which ?? texts.needsForceHint);
-  const isMeant = await confirm(session, [...forever, texts.confirmRemoval(prefix, files, file)].join("\n"));
-  if (!isMeant && which !== undefined) output.note(which);
-  return isMeant;
+  const ambiguityHint = file === undefined ? undefined : texts.fileOrFolder(shellQuote(file), shellQuote(prefix));
+  const forever = versions === 0 ? [] : [texts.versionsDeletedPermanently(versions)];
+  if (!canPrompt(session))
+    throw new CommandError(
+      "usage",
+      [texts.needsForce(prefix, files, file), ...forever],
+      ambiguityHint ?? texts.needsForceHint,
+    );
+  const isAccepted = await confirm(session, [...forever, texts.confirmRemoval(prefix, files, file)].join("\n"));
+  if (!isAccepted && ambiguityHint !== undefined) output.note(ambiguityHint);
+  return isAccepted;
 }

@@ -1,10 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
-import { canAsk, confirm } from "../confirm.ts";
-import { duration } from "../duration.ts";
+import { canPrompt, confirm } from "../confirm.ts";
+import { durationParser } from "../duration.ts";
 import { ageText, sizeText } from "../format.ts";
-import { inFolder, wholeNumber, withCommonOptions } from "../options.ts";
+import { integerParser, toFolderPrefix, withCommonOptions } from "../options.ts";
 import type { Output } from "../output.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
 
@@ -21,13 +21,14 @@ interface SetOptions extends ChangeOptions {
   readonly uploads?: string;
 }
 
-const longestDays = 36_500;
+const maxDays = 36_500;
 const daySeconds = 86_400;
-const inDays = (text: string): number => duration(longestDays)(text) / daySeconds;
-const daysOrNone = (text: string | undefined) => (text === undefined ? undefined : text === "0" ? 0 : inDays(text));
+const parseDays = (text: string): number => durationParser(maxDays)(text) / daySeconds;
+const parseOptionalDays = (text: string | undefined) =>
+  text === undefined ? undefined : text === "0" ? 0 : parseDays(text);
 /** Keeps the text, because its unit may need a warning. */
-const checkedTime = (text: string): string => {
-  daysOrNone(text);
+const validateDuration = (text: string): string => {
+  parseOptionalDays(text);
   return text;
 };
 const dryRun = ["--dry-run", "only say what would come of it now"] as const;
@@ -51,26 +52,26 @@ export function addRule(program: Command): void {
   withCommonOptions(
     rule
       .command("set")
-      .argument("<folder>", "such as backups/; / is all files", inFolder)
+      .argument("<folder>", "such as backups/; / is all files", toFolderPrefix)
       .summary("change the rules of a folder")
       .description(
         "Changes the rules of a folder, for what is in it, too; rules that are not named stay.\n" +
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
           "A count that was asked for by hand stays as it is. Times are in s, m (minutes), h or d.",
       )
-      .option("-r, --replicas <count>", "how many replicas files have for which no count was asked", wholeNumber(1))
+      .option("-r, --replicas <count>", "how many replicas files have for which no count was asked", integerParser(1))
       .addOption(
         new Option("--after <age...>", "what becomes of files that did not change for so long: replicas=2, or delete"),
       )
       .option(
         "--versions <time>",
         "for how long replaced and deleted files can be had back, such as 7d; 0: not at all",
-        checkedTime,
+        validateDuration,
       )
       .option(
         "--uploads <time>",
         "after how long uploads in parts by S3 that are unfinished are given up; 0: not at all",
-        checkedTime,
+        validateDuration,
       )
       .option(...dryRun)
       .option(...force),
@@ -89,7 +90,7 @@ export function addRule(program: Command): void {
     inSession(options, async (session) => {
       const { output, signal } = session;
       const folders = await session.client().rules.list({ signal });
-      if (output.isJson) for (const each of folders) output.result(each, "");
+      if (output.isJson) for (const entry of folders) output.result(entry, "");
       else output.result(folders, await tableOf(folders, output));
     }),
   );
@@ -110,11 +111,11 @@ export function addRule(program: Command): void {
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
   const { replicas, after = [], versions, uploads } = options;
-  const times = { keepVersionsDays: daysOrNone(versions), endUploadsAfterDays: daysOrNone(uploads) };
+  const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
   // Other programs read 6m as six months, and a rule with it deletes everything within minutes.
   const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
   const warnings = minutes.map((count) => session.output.texts.meansMinutes(Number(count)));
-  await change(session, { folder, replicas, ...laterOf(after), ...times }, options, warnings);
+  await change(session, { folder, replicas, ...parseAfterRules(after), ...times }, options, warnings);
 }
 
 async function remove(
@@ -132,9 +133,9 @@ async function remove(
       `there are ${Object.keys(kinds).join(", ")}`,
     );
   // S3's lifecycle configuration has rules for other beginnings of names, too.
-  const all = await session.client().rules.list({ signal: session.signal });
+  const existing = await session.client().rules.list({ signal: session.signal });
   const edit = {
-    folder: all.some((each) => each.folder === folder) ? folder : inFolder(folder),
+    folder: existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder),
     ...Object.fromEntries(removed.map((name) => [kinds[name as keyof typeof kinds], null])),
   };
   await change(session, edit, options);
@@ -150,11 +151,11 @@ async function change(
   const { output, signal } = session;
   const { rules } = session.client();
   for (const warning of warnings) output.note(warning);
-  if (options.dryRun === true || (options.force !== true && canAsk(session))) {
+  if (options.dryRun === true || (options.force !== true && canPrompt(session))) {
     const plan = await rules.plan(edit, { signal });
-    const lines = linesOf(plan, edit, output);
+    const lines = describePlan(plan, edit, output);
     if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
-    const isRisky = warnings.length > 0 || lossesOf(plan, edit, output).length > 0;
+    const isRisky = warnings.length > 0 || describeDeletions(plan, edit, output).length > 0;
     if (isRisky && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
   }
   const changed = await rules.set(edit, { signal });
@@ -162,17 +163,17 @@ async function change(
 }
 
 /** @throws {CommandError} `usage` */
-function laterOf(after: readonly string[]): Partial<RulesEdit> {
+function parseAfterRules(after: readonly string[]): Partial<RulesEdit> {
   const edit: Partial<RulesEdit> = {};
-  for (let at = 0; at < after.length; at += 2) {
-    const [age = "", action = ""] = after.slice(at);
+  for (let index = 0; index < after.length; index += 2) {
+    const [age = "", action = ""] = after.slice(index);
     const refuse = (reason: string) =>
       new CommandError(
         "usage",
         `--after ${age} ${action}: ${reason}`,
         "deposito rule set backups/ --after 30d replicas=2 --after 365d delete",
       );
-    const rule = ruleAfter(age, action);
+    const rule = parseAfterRule(age, action);
     if (rule === undefined) throw refuse("a time such as 30d is expected, and then replicas=<count> or delete");
     if (Object.keys(rule).some((kind) => kind in edit)) throw refuse("a folder has only one rule of this kind");
     Object.assign(edit, rule);
@@ -181,11 +182,11 @@ function laterOf(after: readonly string[]): Partial<RulesEdit> {
 }
 
 /** Undefined where the age or the action is not valid. */
-function ruleAfter(age: string, action: string): Partial<RulesEdit> | undefined {
+function parseAfterRule(age: string, action: string): Partial<RulesEdit> | undefined {
   try {
-    if (action === "delete") return { deleteAfterDays: inDays(age) };
+    if (action === "delete") return { deleteAfterDays: parseDays(age) };
     const [, replicas = ""] = /^replicas=(.*)$/.exec(action) ?? [];
-    return { later: { afterDays: inDays(age), replicas: wholeNumber(1)(replicas) } };
+    return { later: { afterDays: parseDays(age), replicas: integerParser(1)(replicas) } };
   } catch (error) {
     if (error instanceof InvalidArgumentError) return undefined;
     throw error;
@@ -193,14 +194,14 @@ function ruleAfter(age: string, action: string): Partial<RulesEdit> | undefined 
 }
 
 function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
-  const { columns, laterCount } = output.texts;
+  const { columns, replicasAfterAge } = output.texts;
   const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
   return output.table(
     [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads],
     folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays }) => [
       folder || "/",
       String(replicas ?? "-"),
-      later === undefined ? "-" : laterCount(later.replicas, age(later.afterDays)),
+      later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
       age(deleteAfterDays),
       age(keepVersionsDays),
       age(endUploadsAfterDays),
@@ -209,7 +210,11 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
 }
 
 /** A line for each kind of data that the change would delete. */
-function lossesOf({ deleted, versions, uploads = 0 }: RulesPlanJson, edit: RulesEdit, { texts }: Output): string[] {
+function describeDeletions(
+  { deleted, versions, uploads = 0 }: RulesPlanJson,
+  edit: RulesEdit,
+  { texts }: Output,
+): string[] {
   const size = (bytes: number) => sizeText(bytes, texts.locale);
   const lines = deleted.files > 0 ? [texts.wouldDelete(deleted.files, size(deleted.bytes))] : [];
   if (versions === undefined) {
@@ -222,13 +227,13 @@ function lossesOf({ deleted, versions, uploads = 0 }: RulesPlanJson, edit: Rules
   return lines;
 }
 
-function linesOf(plan: RulesPlanJson, edit: RulesEdit, output: Output): readonly string[] {
+function describePlan(plan: RulesPlanJson, edit: RulesEdit, output: Output): readonly string[] {
   const { files, recounted, kept } = plan;
   const { texts } = output;
   const size = (bytes: number) => sizeText(bytes, texts.locale);
-  const lines = lossesOf(plan, edit, output);
+  const lines = describeDeletions(plan, edit, output);
   if (recounted.files > 0)
-    lines.push(texts.wouldRecount(recounted.files, size(recounted.bytesToCopy), size(recounted.bytesToFree)));
+    lines.push(texts.wouldChangeReplicas(recounted.files, size(recounted.bytesToCopy), size(recounted.bytesToFree)));
   if (kept > 0) lines.push(texts.wouldKeepCount(kept));
-  return lines.length === 0 ? [texts.wouldReach(files)] : lines;
+  return lines.length === 0 ? [texts.wouldAffectNone(files)] : lines;
 }

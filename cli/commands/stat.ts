@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { FileRecordJson } from "../../client/index.ts";
 import { sizeText, timeText } from "../format.ts";
-import { byName } from "../found-name.ts";
+import { withResolvedName } from "../found-name.ts";
 import { withCommonOptions } from "../options.ts";
 import { stateText } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
@@ -18,8 +18,8 @@ export function addStat(program: Command): void {
     inSession(options, async (session) => {
       for (const name of names) {
         await session.attempt(name, async () => {
-          const record = await byName(session, name, (found) =>
-            session.client().stat(found, { signal: session.signal }),
+          const record = await withResolvedName(session, name, (resolvedName) =>
+            session.client().stat(resolvedName, { signal: session.signal }),
           );
           session.output.result(record, await describe(session, record));
         });
@@ -31,9 +31,9 @@ export function addStat(program: Command): void {
 async function describe({ output }: Session, record: FileRecordJson): Promise<readonly string[]> {
   const { texts } = output;
   const { fields, columns } = texts;
-  const isBeingMade = record.remedy === undefined || record.remedy === "wait";
-  const replicaStates = isBeingMade ? texts.replicaStates : { ...texts.replicaStates, ...texts.lastingStates };
-  const facts = [
+  const isRepairing = record.remedy === undefined || record.remedy === "wait";
+  const replicaStates = isRepairing ? texts.replicaStates : { ...texts.replicaStates, ...texts.unrepairableStates };
+  const rows = [
     [fields.size, `${sizeText(record.size, texts.locale)} (${record.size.toLocaleString(texts.locale)} B)`],
     ["sha256", record.sha256],
     [fields.type, record.contentType],
@@ -43,12 +43,12 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
     [fields.replicas, String(record.replicas)],
     [fields.state, output.styled(record.state === "safe" ? "green" : "red", stateText(record, texts))],
   ] as const;
-  const width = Math.max(...facts.map(([label]) => label.length));
-  const lines = facts.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);
+  const width = Math.max(...rows.map(([label]) => label.length));
+  const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);
   const placement = record.placement.map(({ node, state, verifiedAt }) => [
     node,
     output.styled(state === "present" ? "green" : "yellow", replicaStates[state]),
-    verifiedAt === undefined ? texts.sinceMade : timeText(verifiedAt),
+    verifiedAt === undefined ? texts.notVerifiedYet : timeText(verifiedAt),
   ]);
   const table = await output.table([columns.node, columns.replica, columns.verified], placement);
   const description = record.description === undefined ? [] : [`  ${record.description}`];

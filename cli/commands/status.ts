@@ -2,13 +2,13 @@ import { once } from "node:events";
 import type { Command } from "commander";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
 import { describeCluster } from "../cluster-text.ts";
-import type { Ending } from "../exit-codes.ts";
-import { failureOf } from "../failure.ts";
-import { identify } from "../identity.ts";
-import { wholeNumber, withCommonOptions } from "../options.ts";
-import { endUnsafe, type Remedy } from "../replicas.ts";
+import type { ExitReason } from "../exit-codes.ts";
+import { toFailure } from "../failure.ts";
+import { resolveProfile } from "../identity.ts";
+import { integerParser, withCommonOptions } from "../options.ts";
+import { type Remedy, reportRemedies } from "../replicas.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { printed } from "../shown-text.ts";
+import { sanitize } from "../shown-text.ts";
 import type { Texts } from "../texts/texts.ts";
 import { unsafeFileText } from "../unsafe-files.ts";
 
@@ -33,7 +33,7 @@ export function addStatus(program: Command): void {
         "exit with 8 if a file is lost, and with 6 if one lacks replicas or anything else needs attention",
       )
       .option("-w, --watch", "go on, and show each change as it comes")
-      .option("--interval <seconds>", "with --watch: at least so often", wholeNumber(1, 3600), 2),
+      .option("--interval <seconds>", "with --watch: at least so often", integerParser(1, 3600), 2),
     {
       "--files": "always",
       "--check": "always",
@@ -45,18 +45,19 @@ export function addStatus(program: Command): void {
       if (options.watch === true) return await watch(session, options.interval);
       if (options.files !== true) return await show(session, options);
       await listUnsafe(session, options);
-      if (options.check === true) session.endAs(verdictOf(await session.watcher().cluster({ signal: session.signal })));
+      if (options.check === true)
+        session.setExitReason(exitReasonForStatus(await session.clusterView().cluster({ signal: session.signal })));
     }),
   );
 }
 
 async function show(session: Session, { check }: StatusOptions): Promise<void> {
-  const status = await session.watcher().cluster({ signal: session.signal });
+  const status = await session.clusterView().cluster({ signal: session.signal });
   session.output.result(status, await describeCluster(status, session.output));
   for (const hint of hintsFor(status, session.output.texts))
     session.output.note(`${session.output.texts.labels.hint} ${hint}`);
-  if (status.leader === null) session.endAs("unavailable"); // for alarms, which look at the exit code
-  if (check === true) session.endAs(verdictOf(status));
+  if (status.leader === null) session.setExitReason("unavailable"); // for alarms, which look at the exit code
+  if (check === true) session.setExitReason(exitReasonForStatus(status));
 }
 
 function hasUnsafeFiles({ files }: ClusterStatusJson): boolean {
@@ -73,7 +74,7 @@ function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts
 }
 
 /** While files are still being counted, they are not known to be safe. */
-function verdictOf(status: ClusterStatusJson): Ending {
+function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
   if (status.files.lost > 0) return "unsafe";
   return hasUnsafeFiles(status) || !status.files.isExact || status.trouble !== null ? "unavailable" : "done";
 }
@@ -82,69 +83,69 @@ function verdictOf(status: ClusterStatusJson): Ending {
 async function listUnsafe(session: Session, options: StatusOptions): Promise<void> {
   const { output, signal } = session;
   const remedies = new Set<Remedy>();
-  const { clientId, adminToken } = identify(options, process.env, session.profiles, output.texts);
-  const tell = (file: UnsafeFileJson) => {
+  const { clientId, adminToken } = resolveProfile(options, process.env, session.profiles, output.texts);
+  const printFile = (file: UnsafeFileJson) => {
     if (file.remedy !== undefined) remedies.add(file.remedy);
     output.result(file, unsafeFileText(file, output));
   };
   if (clientId !== undefined || adminToken === undefined)
-    for await (const file of session.client().unsafeFiles({ signal })) tell(file);
+    for await (const file of session.client().unsafeFiles({ signal })) printFile(file);
   if (adminToken !== undefined)
-    for await (const file of session.operator().unsafeFiles({ signal })) if (file.client !== clientId) tell(file);
+    for await (const file of session.operator().unsafeFiles({ signal })) if (file.client !== clientId) printFile(file);
   if (remedies.size === 0) output.note(output.texts.allSafe);
-  endUnsafe(session, remedies);
+  reportRemedies(session, remedies);
 }
 
 /** Shows the state until Ctrl-C, also while nodes do not answer. */
 async function watch(session: Session, intervalSeconds: number): Promise<void> {
   const { output, signal } = session;
   const screen = new Screen(process.stdout);
-  const alarm = new Alarm();
-  const end = new AbortController();
-  void followChanges(session, alarm, AbortSignal.any([signal, end.signal]));
+  const wakeup = new Wakeup();
+  const stop = new AbortController();
+  void followChanges(session, wakeup, AbortSignal.any([signal, stop.signal]));
   try {
-    while (!signal.aborted && !output.isUnheard) {
+    while (!signal.aborted && !output.isStdoutClosed) {
       try {
-        const status = await session.watcher().cluster({ signal });
-        await showNow(session, screen, status);
+        const status = await session.clusterView().cluster({ signal });
+        await render(session, screen, status);
       } catch (error) {
         if (signal.aborted) break;
-        const { ending } = failureOf(error, output.texts);
-        if (ending === "refused" || ending === "usage") throw error; // asking again does not help
-        session.tell(error);
+        const { exitReason } = toFailure(error, output.texts);
+        if (exitReason === "refused" || exitReason === "usage") throw error; // asking again does not help
+        session.warn(error);
       }
-      await alarm.rings(intervalSeconds * 1000, signal);
+      await wakeup.wait(intervalSeconds * 1000, signal);
     }
   } finally {
-    end.abort();
-    if (!output.isJson) screen.leave();
+    stop.abort();
+    if (!output.isJson) screen.close();
   }
 }
 
-async function showNow({ output }: Session, screen: Screen, status: ClusterStatusJson): Promise<void> {
+async function render({ output }: Session, screen: Screen, status: ClusterStatusJson): Promise<void> {
   const text = await describeCluster(status, output);
   if (output.isJson) output.result(status, "");
   else screen.show(text);
 }
 
-async function followChanges(session: Session, alarm: Alarm, signal: AbortSignal): Promise<void> {
+async function followChanges(session: Session, wakeup: Wakeup, signal: AbortSignal): Promise<void> {
   try {
-    for await (const _event of session.watcher().events({ signal })) alarm.ring();
+    for await (const _event of session.clusterView().events({ signal })) wakeup.trigger();
   } catch {
     // Without events the state is still shown every few seconds, with what is wrong.
   }
 }
 
 /** Ends a pause early. */
-class Alarm {
+class Wakeup {
   readonly #target = new EventTarget();
 
-  ring(): void {
+  trigger(): void {
     this.#target.dispatchEvent(new Event("ring"));
   }
 
-  async rings(atLatestMs: number, signal: AbortSignal): Promise<void> {
-    const timer = setTimeout(() => this.ring(), atLatestMs); // a timed signal would not keep this program running
+  async wait(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const timer = setTimeout(() => this.trigger(), timeoutMs); // a timed signal would not keep this program running
     await once(this.#target, "ring", { signal }).catch(() => undefined);
     clearTimeout(timer);
   }
@@ -161,18 +162,18 @@ export class Screen {
 
   show(text: readonly string[]): void {
     if (!this.#stream.isTTY) {
-      this.#stream.write(`${printed(text, this.#stream)}\n\n`);
+      this.#stream.write(`${sanitize(text, this.#stream)}\n\n`);
       return;
     }
     // The terminal's alternate screen, so that its former content returns at the end. Long lines end at its edge: in two, they
     // would push the first ones out.
     if (!this.#isOpen) this.#stream.write("\x1b[?1049h\x1b[?25l\x1b[?7l");
     this.#isOpen = true;
-    const lines = text.slice(0, this.#stream.rows - 1).map((line) => `${printed(line, this.#stream)}\x1b[K`);
+    const lines = text.slice(0, this.#stream.rows - 1).map((line) => `${sanitize(line, this.#stream)}\x1b[K`);
     this.#stream.write(`\x1b[H${lines.join("\n")}\n\x1b[J`);
   }
 
-  leave(): void {
+  close(): void {
     if (this.#isOpen) this.#stream.write("\x1b[?7h\x1b[?25h\x1b[?1049l");
     this.#isOpen = false;
   }

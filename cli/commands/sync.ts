@@ -1,24 +1,24 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandError } from "../command-error.ts";
 import { ReportedLinks } from "../download-target.ts";
-import { noneUnder } from "../list-under.ts";
-import type { Scope } from "../option-rules.ts";
-import { copyLinks, wholeNumber, withCommonOptions } from "../options.ts";
+import { emptyPrefixError } from "../list-under.ts";
+import type { OptionScope } from "../option-rules.ts";
+import { copyLinksOption, integerParser, withCommonOptions } from "../options.ts";
 import { limitRate, type RateOptions } from "../rate-limit.ts";
 import { type CommonOptions, inSession, type Session } from "../session.ts";
-import { shellWord } from "../shell-word.ts";
-import { downward } from "../sync/down.ts";
-import { excluding } from "../sync/excluding.ts";
-import { needingRoom } from "../sync/needing-room.ts";
-import { paired } from "../sync/pairs.ts";
+import { shellQuote } from "../shell-word.ts";
+import { downloadDirection } from "../sync/down.ts";
+import { compileExcludes } from "../sync/excluding.ts";
+import { blockedUntilRemoval } from "../sync/needing-room.ts";
+import { pairFiles } from "../sync/pairs.ts";
 import { patternRoot } from "../sync/pattern-root.ts";
 import { SyncRun } from "../sync/run.ts";
-import { timeStepOf } from "../sync/same-file.ts";
-import { type Choice, localFiles, remoteFiles, type SyncPair } from "../sync/side-files.ts";
-import { isHere, type Sides, sidesOf } from "../sync/sides.ts";
-import { upward } from "../sync/up.ts";
+import { detectTimePrecision } from "../sync/same-file.ts";
+import { type FileSelection, listLocalFiles, listRemoteFiles, type SyncPair } from "../sync/side-files.ts";
+import { isLocalPath, parseSyncRoots, type SyncRoots } from "../sync/sides.ts";
+import { uploadDirection } from "../sync/up.ts";
 
-interface SyncOptions extends CommonOptions, RateOptions, Pick<Choice, "copyLinks" | "skipLinks"> {
+interface SyncOptions extends CommonOptions, RateOptions, Pick<FileSelection, "copyLinks" | "skipLinks"> {
   readonly exclude: readonly string[];
   readonly delete?: boolean;
   readonly maxDelete?: number;
@@ -28,7 +28,10 @@ interface SyncOptions extends CommonOptions, RateOptions, Pick<Choice, "copyLink
   readonly parallel?: number;
 }
 
-const intoCluster: Scope = { description: "a sync into the cluster", includes: ([, to = ""]) => !isHere(to) };
+const intoCluster: OptionScope = {
+  description: "a sync into the cluster",
+  includes: ([, to = ""]) => !isLocalPath(to),
+};
 
 export function addSync(program: Command): void {
   withCommonOptions(
@@ -44,19 +47,19 @@ export function addSync(program: Command): void {
       )
       .option("-n, --dry-run", "only say what would be done")
       .option("--delete", "delete what the folder that is copied does not have")
-      .option("--max-delete <count>", "with --delete: delete nothing if it would be more files", wholeNumber(0))
+      .option("--max-delete <count>", "with --delete: delete nothing if it would be more files", integerParser(0))
       .option(
         "--exclude <pattern>",
         "leave out files and folders, such as '*.{tmp,bak}', cache/ or ./notes; may be repeated",
-        gather,
+        collectPattern,
         [],
       )
       .option("-c, --checksum", "compare all bytes, not sizes and times")
-      .option("-r, --replicas <count>", "how many replicas each file has in the cluster", wholeNumber(1))
-      .option(...copyLinks)
+      .option("-r, --replicas <count>", "how many replicas each file has in the cluster", integerParser(1))
+      .option(...copyLinksOption)
       .option("--skip-links", "leave out all links", false)
       .option(...limitRate)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", wholeNumber(1, 64)),
+      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
     {
       "--dry-run": "always",
       "--delete": "always",
@@ -74,47 +77,56 @@ export function addSync(program: Command): void {
   );
 }
 
-function gather(pattern: string, former: readonly string[]): readonly string[] {
+function collectPattern(pattern: string, previous: readonly string[]): readonly string[] {
   if (pattern === "") throw new InvalidArgumentError("It would leave out everything.");
-  return [...former, pattern];
+  return [...previous, pattern];
 }
 
 async function sync(session: Session, from: string, to: string, options: SyncOptions): Promise<void> {
-  const sides = sidesOf(from, to);
+  const roots = parseSyncRoots(from, to);
   const { copyLinks, skipLinks, dryRun = false } = options;
-  const isExcluded = await excluding(options.exclude, patternRoot(sides));
-  const choice: Choice = { isExcluded, copyLinks, skipLinks, dryRun };
-  const way = sides.isUp ? upward(session, sides, options) : downward(session, sides, choice);
+  const isExcluded = await compileExcludes(options.exclude, patternRoot(roots));
+  const selection: FileSelection = { isExcluded, copyLinks, skipLinks, dryRun };
+  const direction = roots.isUpload
+    ? uploadDirection(session, roots, options)
+    : downloadDirection(session, roots, selection);
   const links = new ReportedLinks();
-  const locals = await localFiles(session, sides, choice, links);
-  const pairs = paired(locals, await remoteFiles(session, sides, choice));
-  const wanted = pairs.filter((pair) => way.isSource(pair));
-  const surplus = pairs.filter((pair) => !way.isSource(pair) && way.isRemovable(pair));
-  if (wanted.length === 0) return refuseEmpty(session, sides, options, surplus.length);
-  const stepMs = timeStepOf(locals);
-  const needs = Map.groupBy(wanted, (pair) => (options.checksum === true ? "bytes" : way.needOf(pair, stepMs)));
+  const locals = await listLocalFiles(session, roots, selection, links);
+  const pairs = pairFiles(locals, await listRemoteFiles(session, roots, selection));
+  const wanted = pairs.filter((pair) => direction.isSource(pair));
+  const extraneous = pairs.filter((pair) => !direction.isSource(pair) && direction.isRemovable(pair));
+  if (wanted.length === 0) return refuseEmpty(session, roots, options, extraneous.length);
+  const precisionMs = detectTimePrecision(locals);
+  const needs = Map.groupBy(wanted, (pair) =>
+    options.checksum === true ? "bytes" : direction.requiredWork(pair, precisionMs),
+  );
   const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
-  const removed = deletable(session, surplus, options);
+  const removed = deletable(session, extraneous, options);
   // These come last, because nothing is deleted before all others are there.
-  const last = sides.isUp || dryRun ? new Set<SyncPair>() : needingRoom(compared, removed, wanted);
-  const others = compared.filter((pair) => !last.has(pair));
-  const run = new SyncRun(session, way, { dryRun, parallel: options.parallel, links });
+  const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
+  const others = compared.filter((pair) => !deferred.has(pair));
+  const run = new SyncRun(session, direction, { dryRun, parallel: options.parallel, links });
   run.skip(needs.get("nothing")?.length ?? 0);
-  await run.bring(updated, "update");
-  await run.bring(others, "bytes");
+  await run.apply(updated, "update");
+  await run.apply(others, "bytes");
   await run.remove(removed);
-  await run.bring([...last], "bytes");
+  await run.apply([...deferred], "bytes");
   session.output.note(run.summary);
 }
 
 /** An empty folder may be one whose disk is not mounted. */
-function refuseEmpty(session: Session, { folder, prefix, isUp }: Sides, options: SyncOptions, surplus: number): void {
-  if (!isUp) throw noneUnder(session, prefix);
-  if (options.delete === true && surplus > 0)
+function refuseEmpty(
+  session: Session,
+  { folder, prefix, isUpload }: SyncRoots,
+  options: SyncOptions,
+  extraneous: number,
+): void {
+  if (!isUpload) throw emptyPrefixError(session, prefix);
+  if (options.delete === true && extraneous > 0)
     throw new CommandError(
       "conflict",
       `there are no files in ${folder}, so nothing is deleted: is its disk mounted?`,
-      `deposito rm -r ${shellWord(prefix)} removes what is in the cluster`,
+      `deposito rm -r ${shellQuote(prefix)} removes what is in the cluster`,
     );
   session.output.note(session.output.texts.noFiles(folder));
 }
@@ -122,12 +134,12 @@ function refuseEmpty(session: Session, { folder, prefix, isUp }: Sides, options:
 /** What may be deleted of what the other side does not have. */
 function deletable(
   session: Session,
-  surplus: readonly SyncPair[],
-  { delete: isAsked, maxDelete = Number.POSITIVE_INFINITY }: SyncOptions,
+  extraneous: readonly SyncPair[],
+  { delete: isRequested, maxDelete = Number.POSITIVE_INFINITY }: SyncOptions,
 ): readonly SyncPair[] {
-  if (isAsked !== true) return [];
-  if (surplus.length <= maxDelete) return surplus;
-  const reason = `${surplus.length} files would be deleted, and --max-delete allows ${maxDelete}: all of them stay`;
+  if (isRequested !== true) return [];
+  if (extraneous.length <= maxDelete) return extraneous;
+  const reason = `${extraneous.length} files would be deleted, and --max-delete allows ${maxDelete}: all of them stay`;
   session.fail(new CommandError("conflict", reason, "--dry-run without --max-delete shows which"));
   return [];
 }

@@ -5,7 +5,7 @@ import type { Output } from "../output.ts";
 import { type CommonOptions, inSession } from "../session.ts";
 
 /** Of the files that would be out of reach. */
-const mostNames = 10;
+const maxNames = 10;
 
 export function addWhatIf(program: Command): void {
   withCommonOptions(
@@ -19,27 +19,30 @@ export function addWhatIf(program: Command): void {
       ),
   ).action((nodes: string[], options: CommonOptions) =>
     inSession(options, async (session) => {
-      const foreseen = await session.watcher().whatIf(nodes, { signal: session.signal });
-      session.output.result(foreseen, await linesOf(foreseen, session.output));
-      if (!foreseen.majority || foreseen.files.unreachable > 0) session.endAs("unsafe");
+      const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
+      session.output.result(impact, await describeImpact(impact, session.output));
+      if (!impact.majority || impact.files.unreachable > 0) session.setExitReason("unsafe");
     }),
   );
 }
 
-async function linesOf({ majority, files, folders, names }: WhatIfJson, output: Output): Promise<readonly string[]> {
+async function describeImpact(
+  { majority, files, folders, names }: WhatIfJson,
+  output: Output,
+): Promise<readonly string[]> {
   const { whatIf: words, columns } = output.texts;
-  const facts = [
+  const findings = [
     ...(majority ? [] : [words.noMajority]),
     ...(files.unreachable > 0 ? [words.unreachable(files.unreachable)] : []),
     ...(files.atRisk > 0 ? [words.atRisk(files.atRisk)] : []),
     ...(files.lost > 0 ? [words.lost(files.lost)] : []),
   ];
-  if (facts.length === 0) return [words.nothing];
+  if (findings.length === 0) return [words.nothing];
   const endangered = folders.filter(({ atRisk, unreachable }) => atRisk + unreachable > 0);
-  if (endangered.length === 0) return facts;
+  if (endangered.length === 0) return findings;
   const rows = endangered.map(({ prefix, unreachable, atRisk }) => [unreachable, atRisk, prefix === "" ? "." : prefix]);
-  const table = await output.table([columns.outOfReach, columns.atRisk, columns.folder], rows);
-  const shown = names.slice(0, mostNames).map((name) => `  ${name}`);
-  const list = shown.length === 0 ? [] : ["", ...shown, ...(names.length > mostNames ? ["  …"] : [])];
-  return [...facts, "", ...table, ...list];
+  const table = await output.table([columns.unreachable, columns.atRisk, columns.folder], rows);
+  const shown = names.slice(0, maxNames).map((name) => `  ${name}`);
+  const list = shown.length === 0 ? [] : ["", ...shown, ...(names.length > maxNames ? ["  …"] : [])];
+  return [...findings, "", ...table, ...list];
 }

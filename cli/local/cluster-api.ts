@@ -5,20 +5,20 @@ import type { Secrets } from "./cluster-file.ts";
 /** The credentials of a client. */
 export type Credentials = Pick<ClientOptions, "clientId" | "secret">;
 
-const defaultLimitMs = 5000;
+const defaultTimeoutMs = 5000;
 /** No retries, because the caller waits for the node itself. */
-const once = { limitMs: 0 };
+const noRetry = { limitMs: 0 };
 
-export function basic({ clientId, secret }: Credentials): string {
+export function basicAuth({ clientId, secret }: Credentials): string {
   return basicField(clientId, secret);
 }
 
 /** Whether a node is ready, and if not, its reasons. */
 export async function readiness(api: string): Promise<{ readonly ready: boolean; readonly reasons: string }> {
   try {
-    const answer = await fetch(`${api}/readyz`, { signal: AbortSignal.timeout(defaultLimitMs) });
-    const text = await answer.text();
-    return { ready: answer.ok, reasons: answer.ok ? "" : text };
+    const response = await fetch(`${api}/readyz`, { signal: AbortSignal.timeout(defaultTimeoutMs) });
+    const text = await response.text();
+    return { ready: response.ok, reasons: response.ok ? "" : text };
   } catch {
     return { ready: false, reasons: "no answer" };
   }
@@ -28,10 +28,10 @@ export async function readiness(api: string): Promise<{ readonly ready: boolean;
 export async function clusterStatus(
   api: string,
   { DEPOSITO_ADMIN_TOKEN: adminToken }: Secrets,
-  limitMs = defaultLimitMs,
+  limitMs = defaultTimeoutMs,
 ): Promise<ClusterStatusJson | undefined> {
   try {
-    const operator = new OperatorClient({ endpoints: [api], adminToken, retry: once });
+    const operator = new OperatorClient({ endpoints: [api], adminToken, retry: noRetry });
     return await operator.cluster({ signal: AbortSignal.timeout(limitMs) });
   } catch {
     return undefined; // refused, broken or too slow

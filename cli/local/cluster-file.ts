@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join, resolve } from "node:path";
-import { listensAt } from "../../node/addresses.ts";
+import { listenAddress } from "../../node/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import { secretText } from "../../node/base/secret-text.ts";
+import { encodeSecret } from "../../node/base/secret-text.ts";
 import { loadConfig, type NodeConfig } from "../../node/config.ts";
 import { readEnvironmentFile, readJsonFile } from "../../node/settings-file.ts";
-import { writePrivate } from "../private-file.ts";
+import { writePrivateFile } from "../private-file.ts";
 
 /** A node as the configuration file names it. */
 export type ClusterNode = Omit<NodeConfig, "id"> & { readonly id: string };
@@ -67,16 +67,16 @@ export function localNodes(options: {
 
 export function newSecrets(): Secrets {
   return {
-    DEPOSITO_SECRET: secretText(randomBytes(32)),
-    DEPOSITO_ADMIN_TOKEN: secretText(randomBytes(32)),
+    DEPOSITO_SECRET: encodeSecret(randomBytes(32)),
+    DEPOSITO_ADMIN_TOKEN: encodeSecret(randomBytes(32)),
   };
 }
 
 /** The secrets kept in `file`, made on the first call; readable by its owner only, for `deposito serve --secrets`. */
-export function keepSecrets(file: string): Secrets {
+export function loadOrCreateSecrets(file: string): Secrets {
   if (!existsSync(file)) {
     const lines = Object.entries(newSecrets()).map(([name, value]) => `${name}=${value}\n`);
-    writePrivate(file, lines.join(""));
+    writePrivateFile(file, lines.join(""));
   }
   const values = readEnvironmentFile(file);
   const { DEPOSITO_SECRET, DEPOSITO_ADMIN_TOKEN } = values;
@@ -114,10 +114,10 @@ export function planCluster(root: string, options: StartOptions): ClusterPlan {
   const dataDir = resolve(data ?? join(root, "data", `${nodes ?? 3}-nodes-at-${basePort ?? 4001}`));
   const configFile = join(dataDir, "cluster.json");
   if (existsSync(configFile)) {
-    const former = readClusterFile(configFile);
-    refuseOtherShape(dataDir, former, options);
-    if (corsOrigins === undefined) return { configFile, dataDir, file: former };
-    return writePlan({ configFile, dataDir, file: { ...former, corsOrigins } });
+    const existing = readClusterFile(configFile);
+    requireSameLayout(dataDir, existing, options);
+    if (corsOrigins === undefined) return { configFile, dataDir, file: existing };
+    return writePlan({ configFile, dataDir, file: { ...existing, corsOrigins } });
   }
   const firstPort = basePort ?? 4001;
   const file: ClusterFile = {
@@ -136,11 +136,11 @@ export function planCluster(root: string, options: StartOptions): ClusterPlan {
 }
 
 function writePlan(plan: ClusterPlan): ClusterPlan {
-  writePrivate(plan.configFile, `${JSON.stringify(plan.file, null, 2)}\n`);
+  writePrivateFile(plan.configFile, `${JSON.stringify(plan.file, null, 2)}\n`);
   return plan;
 }
 
-function refuseOtherShape(dataDir: string, file: ClusterFile, { nodes, basePort }: StartOptions): void {
+function requireSameLayout(dataDir: string, file: ClusterFile, { nodes, basePort }: StartOptions): void {
   const firstPort = file.nodes[0]?.api.port;
   if ((nodes ?? file.nodes.length) === file.nodes.length && (basePort ?? firstPort) === firstPort) return;
   throw new Error(
@@ -154,16 +154,16 @@ export async function portsInUse(nodes: readonly ClusterNode[]): Promise<string[
   const addresses = nodes.flatMap(({ id, api, peer, s3 }) =>
     Object.entries({ API: api, peers: peer, S3: s3 }).flatMap(([name, settings]) => {
       if (settings === undefined) return [];
-      const at = listensAt(settings);
-      return [{ what: `port ${at.port} (${id}, ${name})`, ...at }];
+      const address = listenAddress(settings);
+      return [{ what: `port ${address.port} (${id}, ${name})`, ...address }];
     }),
   );
-  const free = await Promise.all(addresses.map(({ host, port }) => isFree(host, port)));
+  const free = await Promise.all(addresses.map(({ host, port }) => isPortFree(host, port)));
   return addresses.filter((_, index) => free[index] === false).map(({ what }) => what);
 }
 
 /** Whether a process may listen there now. */
-export function isFree(host: string, port: number): Promise<boolean> {
+export function isPortFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
     server.on("error", () => resolve(false));

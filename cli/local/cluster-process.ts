@@ -34,8 +34,8 @@ export interface NodeCode {
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 /** The `deposito` command. */
 export const mainFile = fileURLToPath(new URL(`../../node/main.${suffix}`, import.meta.url));
-const ownCode: NodeCode = { main: mainFile, leash: fileURLToPath(new URL(`leash.${suffix}`, import.meta.url)) };
-const stderrKept = 8192;
+const defaultCode: NodeCode = { main: mainFile, leash: fileURLToPath(new URL(`leash.${suffix}`, import.meta.url)) };
+const maxStderrLength = 8192;
 
 /** One `deposito serve` as a child process that can be started, signalled and started again; it ends when this process does. */
 export class NodeProcess {
@@ -53,7 +53,7 @@ export class NodeProcess {
   /** @throws when it is running. */
   start(): void {
     if (this.isRunning) throw new Error(`${this.id} is running already, as process ${this.pid}`);
-    const { configFile, logFile, environment, preload, code = ownCode } = this.#options;
+    const { configFile, logFile, environment, preload, code = defaultCode } = this.#options;
     mkdirSync(dirname(logFile), { recursive: true });
     const log = openSync(logFile, "a", 0o600);
     const imports = [code.leash, ...preload].flatMap((file) => ["--import", file]);
@@ -67,7 +67,7 @@ export class NodeProcess {
     this.#child = child;
     this.#stderr = "";
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-      this.#stderr = (this.#stderr + text).slice(-stderrKept);
+      this.#stderr = (this.#stderr + text).slice(-maxStderrLength);
     });
     // Nothing is written to this pipe; it only breaks when the node ends.
     child.stdin?.on("error", () => undefined);
@@ -104,8 +104,8 @@ export class NodeProcess {
     if (this.isRunning) this.#child?.kill(signal);
   }
 
-  /** Ends it gracefully; after `limitMs` by force, and then `forced` is true. */
-  async stop(limitMs: number): Promise<Exit & { readonly forced: boolean }> {
+  /** Ends it gracefully; after `timeoutMs` by force, and then `forced` is true. */
+  async stop(timeoutMs: number): Promise<Exit & { readonly forced: boolean }> {
     if (!this.isRunning) return { ...(await this.#exit), forced: false };
     this.signal("SIGTERM");
     this.signal("SIGCONT"); // a paused process would not see it
@@ -113,7 +113,7 @@ export class NodeProcess {
     const timer = setTimeout(() => {
       forced = true;
       this.signal("SIGKILL");
-    }, limitMs);
+    }, timeoutMs);
     const exit = await this.#exit;
     clearTimeout(timer);
     return { ...exit, forced };

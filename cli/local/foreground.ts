@@ -1,11 +1,11 @@
 import { createInterface } from "node:readline";
 import { DepositoError } from "../../node/base/errors.ts";
-import { onEndSignal } from "../end-signals.ts";
+import { onExitSignal } from "../end-signals.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterPlan } from "./cluster-file.ts";
 import { exitText, type NodeProcess } from "./cluster-process.ts";
 import { RunningCluster, StartError } from "./running-cluster.ts";
-import { nodeEndedText, nodesText, outsiderText, serveCommand, type UpCluster } from "./start-text.ts";
+import { nodeExitedText, nodesText, nonMemberText, type StartedCluster, serveCommand } from "./start-text.ts";
 
 // A cluster on this machine, in the foreground: what `npm start` and `deposito dev` do.
 //
@@ -19,55 +19,55 @@ export interface ForegroundOptions {
   /** Labels the client that is registered on the first start. */
   readonly label: string;
   /** A client that was used here before; its secret may have changed. */
-  readonly kept?: Credentials | undefined;
+  readonly savedCredentials?: Credentials | undefined;
   /** The command that starts another cluster beside this one. */
-  readonly beside: string;
+  readonly alternativeCommand: string;
   /** How a person calls the Node that runs this. */
   readonly node: string;
   /** What to print once the cluster is up. */
-  readonly firstSteps: (up: UpCluster) => string;
+  readonly firstSteps: (up: StartedCluster) => string;
 }
 
 /** Runs the cluster until it is told to end, or every node has ended by itself; answers the exit code. @throws {StartError} */
 export async function runInForeground(options: ForegroundOptions): Promise<number> {
-  const { plan, label, kept, beside, firstSteps } = options;
+  const { plan, label, savedCredentials, alternativeCommand, firstSteps } = options;
   const cluster = new RunningCluster(plan);
-  const signalled = untilSignal(cluster);
+  const signalled = waitForSignal(cluster);
   try {
-    await cluster.startAll(beside);
+    await cluster.startAll(alternativeCommand);
     const leader = await Promise.race([cluster.waitUntilUp(showProgress), signalled]);
     clearProgress();
     if (leader === undefined) return 0;
-    const { credentials, isNew: isNewClient } = await cluster.client(label, kept);
+    const { credentials, isNew: isNewClient } = await cluster.client(label, savedCredentials);
     const nodes = cluster.members.map((node) => ({
       node,
       pid: cluster.processes.find(({ id }) => id === node.id)?.pid,
     }));
-    say(await nodesText(plan.file.cluster, nodes, leader));
-    say(firstSteps({ credentials, isNewClient, nodes, leader, adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN }));
+    print(await nodesText(plan.file.cluster, nodes, leader));
+    print(firstSteps({ credentials, isNewClient, nodes, leader, adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN }));
     for (const { id, peer } of plan.file.nodes) {
       const isRunning = cluster.processes.some((process) => process.id === id && process.isRunning);
-      if (isRunning && !cluster.members.some((member) => member.id === id)) say(outsiderText(id, peer));
+      if (isRunning && !cluster.members.some((member) => member.id === id)) print(nonMemberText(id, peer));
     }
-    say(`\nLogs and data are in ${plan.dataDir}. Ctrl-C stops the cluster.\n`);
-    return (await Promise.race([signalled, untilAllEnded(cluster, options)])) === "all-ended" ? 1 : 0;
+    print(`\nLogs and data are in ${plan.dataDir}. Ctrl-C stops the cluster.\n`);
+    return (await Promise.race([signalled, waitForAllExited(cluster, options)])) === "all-ended" ? 1 : 0;
   } finally {
     clearProgress();
     process.stdin.pause(); // waiting for an `r` would keep this process alive
     const forced = await cluster.stop();
-    if (forced.length > 0) say(`${forced.join(", ")} did not end in time and was killed.\n`);
+    if (forced.length > 0) print(`${forced.join(", ")} did not end in time and was killed.\n`);
   }
 }
 
 /** Whether an error is an expected one, to be printed without a stack. */
-export function isReason(error: unknown): error is Error {
+export function isExpectedError(error: unknown): error is Error {
   return (
     error instanceof Error &&
     (error.constructor === Error || error instanceof StartError || error instanceof DepositoError)
   );
 }
 
-function say(text: string): void {
+function print(text: string): void {
   clearProgress();
   process.stdout.write(text);
 }
@@ -88,16 +88,16 @@ function clearProgress(): void {
 }
 
 /** Ends the cluster on the first signal, in order; on a second one at once. Resolves when one came. */
-function untilSignal(cluster: RunningCluster): Promise<void> {
+function waitForSignal(cluster: RunningCluster): Promise<void> {
   return new Promise((resolve) => {
     let firstAt: number | undefined;
-    onEndSignal(() => {
+    onExitSignal(() => {
       if (firstAt === undefined) {
         firstAt = performance.now();
-        say("\nStopping the nodes …\n");
+        print("\nStopping the nodes …\n");
         resolve();
       } else if (performance.now() - firstAt > secondSignalMs) {
-        say("Killed.\n");
+        print("Killed.\n");
         cluster.killAll();
         process.exit(130);
       }
@@ -106,20 +106,20 @@ function untilSignal(cluster: RunningCluster): Promise<void> {
 }
 
 /** Prints when a node ends on its own. Resolves once none is left, unless a person at the terminal can start them again. */
-function untilAllEnded(cluster: RunningCluster, options: ForegroundOptions): Promise<"all-ended"> {
+function waitForAllExited(cluster: RunningCluster, options: ForegroundOptions): Promise<"all-ended"> {
   const { plan, node } = options;
-  const canAsk = process.stdin.isTTY === true;
+  const canPrompt = process.stdin.isTTY === true;
   return new Promise((resolve) => {
-    const watch = (each: NodeProcess): void => {
-      void each.exited.then((exit) => {
+    const watch = (child: NodeProcess): void => {
+      void child.exited.then((exit) => {
         if (cluster.isStopping) return;
-        const command = serveCommand(node, plan.configFile, cluster.secretsFile, each.id);
-        say(nodeEndedText(each.id, exitText(exit), each.stderr, command, canAsk));
-        if (!canAsk && cluster.processes.every(({ isRunning }) => !isRunning)) resolve("all-ended");
+        const command = serveCommand(node, plan.configFile, cluster.secretsFile, child.id);
+        print(nodeExitedText(child.id, exitText(exit), child.stderr, command, canPrompt));
+        if (!canPrompt && cluster.processes.every(({ isRunning }) => !isRunning)) resolve("all-ended");
       });
     };
-    for (const each of cluster.processes) watch(each);
-    if (canAsk) restartOnRequest(cluster, watch);
+    for (const child of cluster.processes) watch(child);
+    if (canPrompt) restartOnRequest(cluster, watch);
   });
 }
 
@@ -127,15 +127,15 @@ function untilAllEnded(cluster: RunningCluster, options: ForegroundOptions): Pro
 function restartOnRequest(cluster: RunningCluster, watch: (process: NodeProcess) => void): void {
   createInterface({ input: process.stdin }).on("line", (line) => {
     if (line.trim() !== "r" || cluster.isStopping) return;
-    const ended = cluster.processes.filter(({ isRunning }) => !isRunning);
-    for (const each of ended) {
-      each.start();
-      watch(each);
+    const exited = cluster.processes.filter(({ isRunning }) => !isRunning);
+    for (const child of exited) {
+      child.start();
+      watch(child);
     }
-    say(
-      ended.length === 0
+    print(
+      exited.length === 0
         ? "Every node is running.\n"
-        : `Started ${ended.map(({ id, pid }) => `${id} (process ${pid})`).join(", ")}.\n`,
+        : `Started ${exited.map(({ id, pid }) => `${id} (process ${pid})`).join(", ")}.\n`,
     );
   });
 }

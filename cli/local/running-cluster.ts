@@ -5,14 +5,14 @@ import { DepositoClient, DepositoProblem } from "../../client/index.ts";
 import { removedError } from "../../node/consensus/member-list.ts";
 import { readJsonFile } from "../../node/settings-file.ts";
 import { apiUrl } from "../api-url.ts";
-import { writePrivate } from "../private-file.ts";
+import { writePrivateFile } from "../private-file.ts";
 import { type Credentials, clusterStatus, readiness, registerClient } from "./cluster-api.ts";
-import { type ClusterNode, type ClusterPlan, keepSecrets, portsInUse, type Secrets } from "./cluster-file.ts";
+import { type ClusterNode, type ClusterPlan, loadOrCreateSecrets, portsInUse, type Secrets } from "./cluster-file.ts";
 import { NodeProcess } from "./cluster-process.ts";
 
 /** Without any sign that the start comes on. */
-const startLimitMs = 60_000;
-const stopLimitMs = 12_000;
+const startTimeoutMs = 60_000;
+const stopTimeoutMs = 12_000;
 const pollMs = 100;
 
 /** A reason to stop that needs no stack. */
@@ -31,7 +31,7 @@ export class RunningCluster {
     this.plan = plan;
     this.#members = plan.file.nodes;
     this.secretsFile = join(plan.dataDir, "secrets.env");
-    this.secrets = keepSecrets(this.secretsFile);
+    this.secrets = loadOrCreateSecrets(this.secretsFile);
     this.processes = plan.file.nodes.map(
       ({ id }) =>
         new NodeProcess({
@@ -53,13 +53,13 @@ export class RunningCluster {
     return this.#members;
   }
 
-  /** @throws {StartError} when another program, likely this cluster itself, has the ports; `beside` starts one on others. */
-  async startAll(beside: string): Promise<void> {
+  /** @throws {StartError} when another program, likely this cluster itself, has the ports; `alternativeCommand` starts one on others. */
+  async startAll(alternativeCommand: string): Promise<void> {
     const taken = await portsInUse(this.plan.file.nodes);
     if (taken.length > 0) {
       throw new StartError(
         `In use already: ${taken.join(", ")}.\nIf this cluster is running in another terminal, end it there with Ctrl-C; ` +
-          `or start another one beside it:\n  ${beside}`,
+          `or start another one beside it:\n  ${alternativeCommand}`,
       );
     }
     for (const process of this.processes) process.start();
@@ -71,70 +71,70 @@ export class RunningCluster {
    */
   async waitUntilUp(onWaiting: (text: string) => void = () => undefined): Promise<string> {
     const { nodes } = this.plan.file;
-    let giveUpAt = performance.now() + startLimitMs;
+    let deadlineMs = performance.now() + startTimeoutMs;
     const seen = new Set<string>();
     for (;;) {
       const states = await Promise.all(nodes.map((node) => readiness(apiUrl(node))));
       // The data of an older release may get a new format for minutes, and would do so from the beginning at the next start.
       const state = JSON.stringify(states);
-      if (!seen.has(state)) giveUpAt = performance.now() + startLimitMs;
+      if (!seen.has(state)) deadlineMs = performance.now() + startTimeoutMs;
       seen.add(state);
-      const door = nodes.find((_, index) => states[index]?.ready);
-      const status = door && (await clusterStatus(apiUrl(door), this.secrets));
-      this.#refuseEnded();
-      const roster = status?.nodes.map(({ id }) => id);
-      this.#members = nodes.filter(({ id }) => roster?.includes(id) ?? true);
+      const readyNode = nodes.find((_, index) => states[index]?.ready);
+      const status = readyNode && (await clusterStatus(apiUrl(readyNode), this.secrets));
+      this.#throwIfExited();
+      const memberIds = status?.nodes.map(({ id }) => id);
+      this.#members = nodes.filter(({ id }) => memberIds?.includes(id) ?? true);
       const waiting = this.#members.filter((node) => states[nodes.indexOf(node)]?.ready !== true).map(({ id }) => id);
       if (waiting.length === 0 && status?.leader) return status.leader;
       onWaiting(`Waiting for ${waiting.length === 0 ? "a leader" : waiting.join(", ")} …`);
-      if (performance.now() > giveUpAt) throw new StartError(this.#explainSlow(states));
+      if (performance.now() > deadlineMs) throw new StartError(this.#describeStall(states));
       await delay(pollMs);
     }
   }
 
   /** Fails if a node has ended, except for one that was removed from the group, which ends at every start. */
-  #refuseEnded(): void {
+  #throwIfExited(): void {
     const wasRemoved = ({ id, stderr }: NodeProcess) =>
       stderr.includes(removedError(id, this.plan.file.cluster).message);
-    const ended = this.processes.find((process) => !process.isRunning && !wasRemoved(process));
-    if (ended === undefined) return;
-    const reason = ended.stderr || `It said nothing; see ${join(this.plan.dataDir, `${ended.id}.log`)}`;
-    throw new StartError(`${ended.id} did not start:\n  ${reason.split("\n").slice(-8).join("\n  ")}`);
+    const exited = this.processes.find((process) => !process.isRunning && !wasRemoved(process));
+    if (exited === undefined) return;
+    const reason = exited.stderr || `It said nothing; see ${join(this.plan.dataDir, `${exited.id}.log`)}`;
+    throw new StartError(`${exited.id} did not start:\n  ${reason.split("\n").slice(-8).join("\n  ")}`);
   }
 
-  #explainSlow(states: readonly { readonly ready: boolean; readonly reasons: string }[]): string {
+  #describeStall(states: readonly { readonly ready: boolean; readonly reasons: string }[]): string {
     const lines = states.map(({ ready, reasons }, index) => {
       const id = this.plan.file.nodes[index]?.id;
       return ready ? `  ${id} is ready` : `  ${id} is not ready: ${reasons}`;
     });
-    return `The cluster is not up, and nothing has changed for ${startLimitMs / 1000} s.\n${lines.join("\n")}\nTheir logs are in ${this.plan.dataDir}.`;
+    return `The cluster is not up, and nothing has changed for ${startTimeoutMs / 1000} s.\n${lines.join("\n")}\nTheir logs are in ${this.plan.dataDir}.`;
   }
 
-  /** The client of an earlier start, `kept` or remembered here, if the cluster still knows it; else a new one. */
+  /** The client of an earlier start, `saved` or remembered here, if the cluster still knows it; else a new one. */
   async client(
     label: string,
-    kept?: Credentials,
+    saved?: Credentials,
   ): Promise<{ readonly credentials: Credentials; readonly isNew: boolean }> {
     const file = join(this.plan.dataDir, "client.json");
     const [first] = this.#members;
     if (first === undefined) throw new StartError(`${this.plan.configFile} names no nodes of the group.`);
     const remembered = existsSync(file) ? (readJsonFile(file) as Credentials) : undefined;
-    const keep = (credentials: Credentials) => writePrivate(file, `${JSON.stringify(credentials, null, 2)}\n`);
-    for (const credentials of [kept, remembered]) {
-      if (credentials === undefined || !(await this.#isKnown(apiUrl(first), credentials))) continue;
-      if (credentials.secret !== remembered?.secret) keep(credentials);
+    const save = (credentials: Credentials) => writePrivateFile(file, `${JSON.stringify(credentials, null, 2)}\n`);
+    for (const credentials of [saved, remembered]) {
+      if (credentials === undefined || !(await this.#isRegistered(apiUrl(first), credentials))) continue;
+      if (credentials.secret !== remembered?.secret) save(credentials);
       return { credentials, isNew: false };
     }
     const secrets = this.plan.file.registration === "admin" ? this.secrets : undefined;
     const credentials = await registerClient(apiUrl(first), { label, secrets });
-    keep(credentials);
+    save(credentials);
     return { credentials, isNew: true };
   }
 
   /** False only when the cluster says so: a new client would take the place of this one, whose files would be out of reach. */
-  async #isKnown(api: string, credentials: Credentials): Promise<boolean> {
+  async #isRegistered(api: string, credentials: Credentials): Promise<boolean> {
     try {
-      await new DepositoClient({ endpoints: [api], ...credentials, retry: { limitMs: startLimitMs } }).account();
+      await new DepositoClient({ endpoints: [api], ...credentials, retry: { limitMs: startTimeoutMs } }).account();
       return true;
     } catch (error) {
       if (error instanceof DepositoProblem && error.slug === "unauthenticated") return false;
@@ -146,8 +146,8 @@ export class RunningCluster {
   /** Ends every node in order. Answers those that had to be killed. */
   async stop(): Promise<readonly string[]> {
     this.#isStopping = true;
-    const ends = await Promise.all(this.processes.map((process) => process.stop(stopLimitMs)));
-    return this.processes.filter((_, index) => ends[index]?.forced === true).map(({ id }) => id);
+    const exits = await Promise.all(this.processes.map((process) => process.stop(stopTimeoutMs)));
+    return this.processes.filter((_, index) => exits[index]?.forced === true).map(({ id }) => id);
   }
 
   killAll(): void {

@@ -1,9 +1,9 @@
 import { relative } from "node:path";
 import { styleText } from "node:util";
-import { addressText, urlAt } from "../../node/base/addresses.ts";
+import { baseUrlOf, formatAddress } from "../../node/base/addresses.ts";
 import { apiUrl } from "../api-url.ts";
-import { shellWord } from "../shell-word.ts";
-import { shown } from "../shown-text.ts";
+import { shellQuote } from "../shell-word.ts";
+import { escapeControls } from "../shown-text.ts";
 import { tableLines } from "../table.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterNode } from "./cluster-file.ts";
@@ -21,7 +21,7 @@ export interface RunningNode {
 }
 
 /** What the first steps that are printed after the start refer to. */
-export interface UpCluster {
+export interface StartedCluster {
   readonly credentials: Credentials;
   readonly isNewClient: boolean;
   readonly nodes: readonly RunningNode[];
@@ -39,22 +39,22 @@ export async function nodesText(cluster: string, nodes: readonly RunningNode[], 
     pid ?? "-",
   ]);
   const [head = "", ...body] = await tableLines(["node", "role", "API", "peer port", "process"], rows);
-  const marked = body.map((line, at) => (nodes[at]?.node.id === leader ? green(line) : line));
+  const marked = body.map((line, index) => (nodes[index]?.node.id === leader ? green(line) : line));
   const lines = [dim(head), ...marked].map((line) => `  ${line}`);
   const pages = nodes.slice(0, 1).map(({ node }) => `\n  Look at it: ${bold(`${apiUrl(node)}/console`)}\n`);
-  return `\n${bold(`The cluster ${shown(cluster, process.stdout)} is up.`)}\n\n${lines.join("\n")}\n${pages.join("")}`;
+  return `\n${bold(`The cluster ${escapeControls(cluster, process.stdout)} is up.`)}\n\n${lines.join("\n")}\n${pages.join("")}`;
 }
 
 /** A node that runs and is in no group. */
-export function outsiderText(id: string, peer: ClusterNode["peer"]): string {
-  return `\n${id} is not in the group. Add it in the console, or with: deposito node add ${id} ${addressText(peer)}\n`;
+export function nonMemberText(id: string, peer: ClusterNode["peer"]): string {
+  return `\n${id} is not in the group. Add it in the console, or with: deposito node add ${id} ${formatAddress(peer)}\n`;
 }
 
 /** The client, and lines to paste: deposit, retrieve elsewhere, change the count, list, look, kill, retrieve again. */
-export function firstStepsText({ credentials, nodes, leader, isNewClient, adminToken }: UpCluster): string {
+export function firstStepsText({ credentials, nodes, leader, isNewClient, adminToken }: StartedCluster): string {
   const urls = nodes.map(({ node }) => apiUrl(node));
-  const [door = ""] = urls;
-  const other = urls[1] ?? door;
+  const [firstUrl = ""] = urls;
+  const secondUrl = urls[1] ?? firstUrl;
   const survivor = nodes.find(({ node }) => node.id !== leader)?.node;
   const leaderPid = nodes.find(({ node }) => node.id === leader)?.pid;
   const count = Math.min(3, nodes.length);
@@ -64,18 +64,18 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
     ["Keep the client's id and secret in a variable", `C=${credentials.clientId}:${credentials.secret}`],
     [
       `Deposit a file with ${count} ${count === 1 ? "replica" : "replicas"}; any node takes it`,
-      `curl -u $C -T README.md -H 'Deposito-Replicas: ${count}' ${door}/v1/files/README.md`,
+      `curl -u $C -T README.md -H 'Deposito-Replicas: ${count}' ${firstUrl}/v1/files/README.md`,
     ],
-    ["Retrieve it from another node", retrieve(other)],
+    ["Retrieve it from another node", retrieve(secondUrl)],
   ];
   if (count > 1) {
     steps.push([
       "Change the number of replicas",
-      `curl -u $C -X PATCH -H 'Content-Type: application/json' -d '{"replicas":${count - 1}}' ${door}/v1/records/README.md`,
+      `curl -u $C -X PATCH -H 'Content-Type: application/json' -d '{"replicas":${count - 1}}' ${firstUrl}/v1/records/README.md`,
     ]);
   }
-  steps.push(["List what you deposited", `curl -u $C '${door}/v1/records'`]);
-  steps.push(["See the cluster", `curl -u $C ${door}/v1/cluster`]);
+  steps.push(["List what you deposited", `curl -u $C '${firstUrl}/v1/records'`]);
+  steps.push(["See the cluster", `curl -u $C ${firstUrl}/v1/cluster`]);
   // Two nodes are no majority without one of them, and a leader that was not started here has no process to name.
   if (survivor !== undefined && leaderPid !== undefined && count > 2) {
     steps.push([
@@ -87,7 +87,7 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
   const s3 = nodes.find(({ node }) => node.s3 !== undefined)?.node.s3;
   if (s3 !== undefined) {
     const keys = `AWS_ACCESS_KEY_ID=${credentials.clientId} AWS_SECRET_ACCESS_KEY=${credentials.secret}`;
-    const url = urlAt(s3, { isSecure: false });
+    const url = baseUrlOf(s3, { isSecure: false });
     steps.push([
       "The same files by S3",
       `export ${keys} AWS_DEFAULT_REGION=us-east-1`,
@@ -96,27 +96,33 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
     ]);
   }
   const client = `  client ${isNewClient ? "(registered now, remembered for the next start)" : "(the same as last time)"}`;
-  const facts = `    id      ${credentials.clientId}\n    secret  ${credentials.secret}\n\n  operators\n    token   ${adminToken}\n`;
+  const credentialLines = `    id      ${credentials.clientId}\n    secret  ${credentials.secret}\n\n  operators\n    token   ${adminToken}\n`;
   const texts = steps.map(
     ([title, ...lines]) => `${dim(`  # ${title}`)}\n${lines.map((line) => `  ${line}`).join("\n")}\n`,
   );
-  return `\n${client}\n${facts}\n${texts.join("\n")}`;
+  return `\n${client}\n${credentialLines}\n${texts.join("\n")}`;
 }
 
 /** How to start one node by hand from this folder; `node` is what a person types for the Node that runs this. */
 export function serveCommand(node: string, configFile: string, secretsFile: string, id: string): string {
-  const near = (path: string) => {
-    const path_ = relative(process.cwd(), path);
-    return shellWord(path_.startsWith("..") ? path : path_);
+  const shortPath = (path: string) => {
+    const relativePath = relative(process.cwd(), path);
+    return shellQuote(relativePath.startsWith("..") ? path : relativePath);
   };
-  return `${node} ${near(mainFile)} serve --config ${near(configFile)} --node ${id} --secrets ${near(secretsFile)}`;
+  return `${node} ${shortPath(mainFile)} serve --config ${shortPath(configFile)} --node ${id} --secrets ${shortPath(secretsFile)}`;
 }
 
 /** What is said when a node ended while the cluster was running. */
-export function nodeEndedText(id: string, how: string, stderr: string, command: string, canAsk: boolean): string {
+export function nodeExitedText(
+  id: string,
+  exitStatus: string,
+  stderr: string,
+  command: string,
+  canPrompt: boolean,
+): string {
   const reason = stderr === "" ? "" : `\n  ${stderr.split("\n").slice(-3).join("\n  ")}`;
-  const again = canAsk
+  const restartHint = canPrompt
     ? `Press r and Enter to start it again, or run:\n  ${command}`
     : `Start it again with:\n  ${command}`;
-  return `\n${bold(`${id} ended (${how}).`)} The others go on as long as a majority of voters lives.${reason}\n${again}\n`;
+  return `\n${bold(`${id} ended (${exitStatus}).`)} The others go on as long as a majority of voters lives.${reason}\n${restartHint}\n`;
 }

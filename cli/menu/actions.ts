@@ -4,12 +4,12 @@ import { basename, posix } from "node:path";
 import { depositFile } from "../deposit-file.ts";
 import { sizeText } from "../format.ts";
 import { withRecords } from "../known-files.ts";
-import { digestOf } from "../local-files.ts";
+import { hashFile } from "../local-files.ts";
 import { localPath } from "../local-name.ts";
-import { presentReplicas, replicasText, untilReplicated } from "../replicas.ts";
+import { presentReplicas, replicasText, waitForReplicas } from "../replicas.ts";
 import { retrieveFile } from "../retrieve-file.ts";
 import type { Session } from "../session.ts";
-import { typedPath } from "./typed-path.ts";
+import { parseTypedPath } from "./typed-path.ts";
 
 // The actions of a client in the menu. Each asks for what it needs, and prints the result.
 
@@ -25,18 +25,18 @@ export async function depositOne(session: Session): Promise<void> {
   const typed = await input({
     message: menu.path,
     validate: async (text) =>
-      text === "" || (await stat(typedPath(text)).catch(() => undefined))?.isFile() === true || menu.noFile,
+      text === "" || (await stat(parseTypedPath(text)).catch(() => undefined))?.isFile() === true || menu.noFile,
   });
   if (typed === "") return;
-  const path = typedPath(typed);
+  const path = parseTypedPath(typed);
   const name = await input({ message: menu.name, default: basename(path) });
-  const replicas = await askCount(session);
+  const replicas = await promptReplicaCount(session);
   const { size: sizeBytes } = await stat(path);
-  output.note(menu.facts(sizeText(sizeBytes, texts.locale), await digestOf(path, signal)));
-  const board = await output.openBoard(1, sizeBytes);
-  for await (const known of withRecords(session, [{ path, name, sizeBytes }])) {
-    const answer = await depositFile(session, known, { replicas, waitMs }, board.begin(name));
-    output.result(answer, `${texts.outcomes[answer.outcome]}  ${name}  ${replicasText(answer, texts)}`);
+  output.note(menu.sizeAndHash(sizeText(sizeBytes, texts.locale), await hashFile(path, signal)));
+  const progress = await output.openProgress(1, sizeBytes);
+  for await (const entry of withRecords(session, [{ path, name, sizeBytes }])) {
+    const result = await depositFile(session, entry, { replicas, waitMs }, progress.start(name));
+    output.result(result, `${texts.outcomes[result.outcome]}  ${name}  ${replicasText(result, texts)}`);
   }
 }
 
@@ -49,25 +49,25 @@ export async function retrieveOne(session: Session): Promise<void> {
   if (name === "") return;
   const path = localPath(name, posix.basename(name));
   if (existsSync(path) && !(await confirm({ message: texts.menu.overwrite(path), default: false }))) return;
-  const board = await output.openBoard(1, undefined);
-  const { size, isNew } = await retrieveFile(session, { name, path }, undefined, board.begin(name));
+  const progress = await output.openProgress(1, undefined);
+  const { size, isNew } = await retrieveFile(session, { name, path }, undefined, progress.start(name));
   const outcome = texts.outcomes[isNew ? "retrieved" : "unchanged"];
   output.result({ name, path, size }, `${outcome}  ./${path}  ${sizeText(size, texts.locale)}`);
 }
 
 /** Asks for name and count, and shows the replicas come. */
-export async function changeCount(session: Session): Promise<void> {
+export async function changeReplicaCount(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const { input } = await texts.prompts();
   const name = await input({ message: texts.menu.nameOrBack });
   if (name === "") return;
   const { replicas: before, size } = await session.client().stat(name, { signal });
-  const replicas = await askCount(session, before);
+  const replicas = await promptReplicaCount(session, before);
   const record = await session.client().edit(name, { replicas }, { signal });
-  const board = await output.openBoard(1, size);
-  const now = await untilReplicated(session, record, board.begin(name), waitMs);
-  output.result(now, `${name}  ${replicasText(now, texts)}`);
+  const progress = await output.openProgress(1, size);
+  const replicated = await waitForReplicas(session, record, progress.start(name), waitMs);
+  output.result(replicated, `${name}  ${replicasText(replicated, texts)}`);
 }
 
 /** Every file of this client, with its size and its replicas. */
@@ -83,16 +83,16 @@ export async function listAll(session: Session): Promise<void> {
 }
 
 /** From 1 to the number of nodes that keep files. */
-async function askCount(session: Session, standing?: number): Promise<number> {
+async function promptReplicaCount(session: Session, current?: number): Promise<number> {
   const { output, signal } = session;
   const { menu, prompts } = output.texts;
   const { nodes } = await session.client().cluster({ signal });
-  const most = nodes.filter(({ membership }) => membership !== "leaving").length;
+  const maxReplicas = nodes.filter(({ membership }) => membership !== "leaving").length;
   const text = await (await prompts()).input({
     message: menu.replicas,
-    default: String(standing ?? Math.min(2, most)),
+    default: String(current ?? Math.min(2, maxReplicas)),
     validate: (typed) =>
-      (/^\d+$/.test(typed) && Number(typed) >= 1 && Number(typed) <= most) || menu.wholeNumber(1, most),
+      (/^\d+$/.test(typed) && Number(typed) >= 1 && Number(typed) <= maxReplicas) || menu.integerRange(1, maxReplicas),
   });
   return Number(text);
 }

@@ -1,39 +1,39 @@
 import { isIPv6 } from "node:net";
 import type { ClientOptions } from "../../client/index.ts";
 import { DepositoClient } from "../../client/index.ts";
-import { namedAuthority, trustAuthority } from "../authority.ts";
+import { loadCaCertificates, trustCaCertificates } from "../authority.ts";
 import { parseEndpoints } from "../endpoints.ts";
-import { keptSecret } from "../kept-secret.ts";
-import { shortPatience, withOtherNodes } from "../other-nodes.ts";
+import { findSavedSecret } from "../kept-secret.ts";
+import { discoverNodes, shortRetry } from "../other-nodes.ts";
 import { register } from "../register.ts";
 import { Session } from "../session.ts";
-import { changeCount, depositOne, listAll, retrieveOne } from "./actions.ts";
+import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 
-const clientIdForm = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
+const clientIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 /** Typed where an identifier is proposed. */
 const newClient = "-";
 
 /** Asks for the server and the client, and then repeatedly for an action, until the user quits. */
-export async function takePartAsClient(outer: Session): Promise<void> {
+export async function runClientMenu(outer: Session): Promise<void> {
   const session = await connect(outer);
   const { menu, prompts } = session.output.texts;
   const { select } = await prompts();
   for (;;) {
-    const act = await select({
+    const action = await select({
       message: menu.action,
       choices: [
         { name: menu.deposit, value: depositOne },
         { name: menu.retrieve, value: retrieveOne },
-        { name: menu.change, value: changeCount },
+        { name: menu.change, value: changeReplicaCount },
         { name: menu.list, value: listAll },
         { name: menu.quit, value: undefined },
       ],
     });
-    if (act === undefined) return;
+    if (action === undefined) return;
     try {
-      await act(session).finally(() => session.output.closeBoard());
+      await action(session).finally(() => session.output.closeProgress());
     } catch (error) {
-      session.tell(error);
+      session.warn(error);
     }
   }
 }
@@ -42,58 +42,62 @@ export async function takePartAsClient(outer: Session): Promise<void> {
 async function connect(outer: Session): Promise<Session> {
   for (;;) {
     try {
-      return await identify(outer);
+      return await promptLogin(outer);
     } catch (error) {
-      outer.tell(error);
+      outer.warn(error);
     }
   }
 }
 
 /** The client is kept in a profile, so that its identifier is enough to come back. */
-async function identify({ output, profiles, signal }: Session): Promise<Session> {
-  const { menu, prompts, ask } = output.texts;
+async function promptLogin({ output, profiles, signal }: Session): Promise<Session> {
+  const { menu, prompts, questions } = output.texts;
   const { input, password } = await prompts();
-  const inUse = profiles.current === undefined ? undefined : profiles.find(profiles.current);
-  const usual = new URL(inUse?.endpoints[0] ?? "http://127.0.0.1:4001");
-  const isSecure = usual.protocol === "https:";
-  const host = await input({ message: menu.host, default: `${isSecure ? "https://" : ""}${usual.hostname}` });
-  const port = await input({ message: menu.port, default: usual.port || (isSecure ? "443" : "80") });
+  const currentProfile = profiles.current === undefined ? undefined : profiles.find(profiles.current);
+  const defaultUrl = new URL(currentProfile?.endpoints[0] ?? "http://127.0.0.1:4001");
+  const isSecure = defaultUrl.protocol === "https:";
+  const host = await input({ message: menu.host, default: `${isSecure ? "https://" : ""}${defaultUrl.hostname}` });
+  const port = await input({ message: menu.port, default: defaultUrl.port || (isSecure ? "443" : "80") });
   const endpoints = parseEndpoints(`${isIPv6(host) ? `[${host}]` : host}:${port}`);
-  const at = { endpoints, retry: shortPatience };
-  const isUsual = endpoints.some((endpoint) => inUse?.endpoints.includes(endpoint));
-  const ca = namedAuthority(undefined, process.env, output.texts) ?? (isUsual ? inUse?.ca : undefined);
-  trustAuthority(ca);
-  const usualClient = (isUsual ? inUse?.clientId : undefined) ?? "";
+  const connection = { endpoints, retry: shortRetry };
+  const isCurrentCluster = endpoints.some((endpoint) => currentProfile?.endpoints.includes(endpoint));
+  const ca =
+    loadCaCertificates(undefined, process.env, output.texts) ?? (isCurrentCluster ? currentProfile?.ca : undefined);
+  trustCaCertificates(ca);
+  const defaultClientId = (isCurrentCluster ? currentProfile?.clientId : undefined) ?? "";
   const typed = await input({
-    message: usualClient === "" ? menu.clientId : menu.usualClient,
-    default: usualClient,
-    validate: (text) => text === "" || text === newClient || clientIdForm.test(text) || menu.notClientId,
+    message: defaultClientId === "" ? menu.clientId : menu.clientIdWithDefault,
+    default: defaultClientId,
+    validate: (text) => text === "" || text === newClient || clientIdPattern.test(text) || menu.invalidClientId,
   });
   const clientId = typed === newClient ? "" : typed;
-  const known: ClientOptions =
+  const clientOptions: ClientOptions =
     clientId === ""
       ? {
-          ...at,
+          ...connection,
           ...(await register(
-            { ...at, adminToken: process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined },
+            { ...connection, adminToken: process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined },
             output.texts,
           )),
         }
       : {
-          ...at,
+          ...connection,
           clientId,
           secret:
-            (await keptSecret({ profiles, signal }, at, clientId)) ??
-            (await password({ message: ask.secret, mask: true })),
+            (await findSavedSecret({ profiles, signal }, connection, clientId)) ??
+            (await password({ message: questions.secret, mask: true })),
         };
-  const profile = `client-${known.clientId.slice(0, 8)}`;
-  const nodes = await withOtherNodes({ ...known, members: [] }, signal);
-  await new DepositoClient(known).account({ signal }); // last, as `deposito login` does it
-  const { secret } = known;
-  const former = profiles.find(profile);
-  const adminToken = former?.clientId === known.clientId ? former.adminToken : undefined;
-  profiles.save(profile, { ...nodes, clientId: known.clientId, secret, ca, adminToken }, false);
-  output.result(known.clientId, clientId === "" ? menu.newClient(known.clientId) : menu.knownClient(clientId));
-  if (clientId === "") output.note(output.texts.keepRecovery(profile));
+  const profile = `client-${clientOptions.clientId.slice(0, 8)}`;
+  const nodes = await discoverNodes({ ...clientOptions, members: [] }, signal);
+  await new DepositoClient(clientOptions).account({ signal }); // last, as `deposito login` does it
+  const { secret } = clientOptions;
+  const previous = profiles.find(profile);
+  const adminToken = previous?.clientId === clientOptions.clientId ? previous.adminToken : undefined;
+  profiles.save(profile, { ...nodes, clientId: clientOptions.clientId, secret, ca, adminToken }, false);
+  output.result(
+    clientOptions.clientId,
+    clientId === "" ? menu.newClient(clientOptions.clientId) : menu.knownClient(clientId),
+  );
+  if (clientId === "") output.note(output.texts.saveRecoveryHint(profile));
   return new Session({ profile }, process.env, signal);
 }

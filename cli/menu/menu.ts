@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { apiUrl } from "../api-url.ts";
 import { CommandError } from "../command-error.ts";
-import { isFree, planCluster } from "../local/cluster-file.ts";
-import { isReason } from "../local/foreground.ts";
+import { isPortFree, planCluster } from "../local/cluster-file.ts";
+import { isExpectedError } from "../local/foreground.ts";
 import { RunningCluster } from "../local/running-cluster.ts";
 import { dataFolder } from "../own-folders.ts";
 import { inSession, type Session } from "../session.ts";
-import { takePartAsClient } from "./client.ts";
+import { runClientMenu } from "./client.ts";
 
 /** The menu of `deposito` without a command. */
 export async function openMenu(): Promise<void> {
@@ -16,8 +16,8 @@ export async function openMenu(): Promise<void> {
     const role = await select({
       message: menu.role,
       choices: [
-        { name: `${menu.server}: ${menu.serverDoes}`, short: menu.server, value: takePartAsServer },
-        { name: `${menu.client}: ${menu.clientDoes}`, short: menu.client, value: takePartAsClient },
+        { name: `${menu.server}: ${menu.serverDescription}`, short: menu.server, value: runServerMenu },
+        { name: `${menu.client}: ${menu.clientDescription}`, short: menu.client, value: runClientMenu },
         { name: menu.quit, value: undefined },
       ],
     });
@@ -27,10 +27,10 @@ export async function openMenu(): Promise<void> {
 }
 
 const defaultPort = 4001;
-const lastPort = 65_300;
+const maxPort = 65_300;
 
 /** Asks for the port, and runs a cluster of one node until Ctrl-C. It has a folder of its own, and finds its files there again. */
-export async function takePartAsServer(session: Session): Promise<void> {
+export async function runServerMenu(session: Session): Promise<void> {
   const { output, signal } = session;
   const { menu, prompts } = output.texts;
   const port = await (await prompts()).input({
@@ -38,8 +38,8 @@ export async function takePartAsServer(session: Session): Promise<void> {
     default: String(defaultPort),
     validate: async (text) => {
       const number = /^\d+$/.test(text) ? Number(text) : 0;
-      if (number < 1 || number > lastPort) return menu.wholeNumber(1, lastPort);
-      const free = await Promise.all([number, number + 100].map((each) => isFree("127.0.0.1", each)));
+      if (number < 1 || number > maxPort) return menu.integerRange(1, maxPort);
+      const free = await Promise.all([number, number + 100].map((candidate) => isPortFree("127.0.0.1", candidate)));
       return free.every(Boolean) || menu.portTaken(number);
     },
   });
@@ -55,13 +55,13 @@ export async function takePartAsServer(session: Session): Promise<void> {
     await cluster.startAll("deposito");
     if ((await Promise.race([cluster.waitUntilUp(), stopped])) === "stopped") return;
     output.result({ url: apiUrl(node), folder: data }, menu.serving(apiUrl(node)));
-    output.note(menu.keeps(data, cluster.secretsFile));
-    output.note(menu.onlyHere(plan.configFile));
+    output.note(menu.dataLocation(data, cluster.secretsFile));
+    output.note(menu.localOnly(plan.configFile));
     const end = await Promise.race([server.exited, stopped]);
-    if (end !== "stopped") throw new CommandError("failed", menu.serverEnded(join(data, `${node.id}.log`)));
+    if (end !== "stopped") throw new CommandError("failed", menu.serverExited(join(data, `${node.id}.log`)));
     output.note(menu.stopping);
   } catch (error) {
-    throw isReason(error) ? new CommandError("failed", error.message.split("\n")) : error;
+    throw isExpectedError(error) ? new CommandError("failed", error.message.split("\n")) : error;
   } finally {
     await cluster.stop();
   }

@@ -5,7 +5,7 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Agent, request } from "undici";
-import { isUnproven, networkError } from "../../client/failures.ts";
+import { isTlsError, networkError } from "../../client/failures.ts";
 import { type BackupHeader } from "../../node/backup/format.ts";
 import { withLogTail } from "../../node/backup/log-tail.ts";
 import { readBackup } from "../../node/backup/read.ts";
@@ -16,14 +16,14 @@ import { readMeta } from "../../node/catalog/apply.ts";
 import type { NodeConfig } from "../../node/config.ts";
 import { readPemFile } from "../../node/settings-file.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
-import { inPresentFormat } from "../../node/storage/format-change.ts";
-import { giveToOwner } from "../../node/storage/system/directory-owner.ts";
+import { migrateCatalogFormat } from "../../node/storage/format-change.ts";
+import { chownToDirectoryOwner } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { replaceFile } from "../../node/storage/system/whole-file.ts";
 import { apiUrl } from "../api-url.ts";
 
 export interface BackupOptions {
-  readonly own: NodeConfig;
+  readonly self: NodeConfig;
   readonly adminToken: string;
   /** The file with the certificate by which the node is known, if it speaks TLS. */
   readonly certificate?: string | undefined;
@@ -49,30 +49,30 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   await mkdir(dirname(options.out), { recursive: true });
   const { checked: header, sizeBytes } = await replaceFile(
     options.out,
-    (take) => (options.offline ? fromDirectory(options, take) : take(fromNode(options))),
+    (consume) => (options.offline ? fromDirectory(options, consume) : consume(fromNode(options))),
     (bytes) => readBackup(bytes, async () => options.stop?.throwIfAborted()),
   );
   return { header, sizeBytes };
 }
 
-async function* fromNode({ own, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
-  const url = `${apiUrl(own, certificate !== undefined)}/v1/cluster/backup`;
+async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
+  const url = `${apiUrl(self, certificate !== undefined)}/v1/cluster/backup`;
   // Whoever issued the certificate need not be known here.
   const connect = certificate && { ca: ca ?? readPemFile(certificate), allowPartialTrustChain: true };
   const dispatcher = new Agent(connect ? { connect } : {});
   const headers = { authorization: `Bearer ${adminToken}` };
   try {
-    const answer = await request(url, { headers, dispatcher, signal: stop ?? null });
-    if (answer.statusCode !== 200) throw refused(own, answer.statusCode, await answer.body.text());
-    yield* answer.body as AsyncIterable<Buffer>;
+    const response = await request(url, { headers, dispatcher, signal: stop ?? null });
+    if (response.statusCode !== 200) throw refusalError(self, response.statusCode, await response.body.text());
+    yield* response.body as AsyncIterable<Buffer>;
   } catch (error) {
     if (error instanceof DepositoError) throw error;
-    const advice = isUnproven(networkError(error))
+    const advice = isTlsError(networkError(error))
       ? "--ca names a file with the certificate of its authority"
       : "ask a node that runs, or stop this one and use --offline on its machine";
     throw new DepositoError(
       "peer-unreachable",
-      `node ${own.id} at ${own.api.host}:${own.api.port} ${whyOf(error)}: ${advice}`,
+      `node ${self.id} at ${self.api.host}:${self.api.port} ${describeError(error)}: ${advice}`,
       { cause: error },
     );
   } finally {
@@ -80,7 +80,7 @@ async function* fromNode({ own, adminToken, certificate, ca, stop }: BackupOptio
   }
 }
 
-function refused({ id }: NodeConfig, status: number, body: string): DepositoError {
+function refusalError({ id }: NodeConfig, status: number, body: string): DepositoError {
   let detail = "";
   try {
     detail = `: ${(JSON.parse(body) as { readonly detail: string }).detail}`;
@@ -91,51 +91,51 @@ function refused({ id }: NodeConfig, status: number, body: string): DepositoErro
   return new DepositoError("peer-refused", `node ${id} answered ${status}${detail}${advice}`);
 }
 
-function whyOf(error: unknown): string {
+function describeError(error: unknown): string {
   const isRefused = error instanceof Error && "code" in error && error.code === "ECONNREFUSED";
   return isRefused ? "does not run" : `broke off (${error instanceof Error ? error.message : String(error)})`;
 }
 
 async function fromDirectory(
-  { own, logger, stop }: BackupOptions,
-  take: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
+  { self, logger, stop }: BackupOptions,
+  consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
   const directory = await openDataDirectory({
-    path: own.dataDir,
-    nodeId: own.id,
+    path: self.dataDir,
+    nodeId: self.id,
     disk: systemDisk,
     logger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
-    keepsForm: true,
-    onReleased: () => giveToOwner(own.dataDir, logger),
+    readApplied: (catalog) => readMeta(catalog).applied,
+    keepsFormat: true,
+    onReleased: () => chownToDirectoryOwner(self.dataDir, logger),
   });
   try {
     if (directory.identity?.clusterId === undefined)
       throw new DepositoError(
         "data-directory-foreign",
-        `${own.dataDir} holds no metadata: node ${own.id} is in no group`,
+        `${self.dataDir} holds no metadata: node ${self.id} is in no group`,
       );
     const stores = await directory.open();
     const { catalog, log } = stores;
     if (catalog === undefined)
       throw new DepositoError(
         "no-catalog",
-        `the catalog in ${own.dataDir} is damaged or gone: try the directory of another node`,
+        `the catalog in ${self.dataDir} is damaged or gone: try the directory of another node`,
       );
-    const endIfTold = () => stop?.throwIfAborted();
+    const throwIfAborted = () => stop?.throwIfAborted();
     // The release that the directory is of must still open it.
     const installCatalog = () => stores.installCatalog({ isCopy: true, isRewrite: true });
-    const present = await inPresentFormat({ catalog, installCatalog, logger, onProgress: endIfTold });
-    endIfTold();
-    await take(stoppable(writeBackup(await withLogTail(present, log), new Date()), endIfTold));
+    const upgraded = await migrateCatalogFormat({ catalog, installCatalog, logger, onProgress: throwIfAborted });
+    throwIfAborted();
+    await consume(abortable(writeBackup(await withLogTail(upgraded, log), new Date()), throwIfAborted));
   } finally {
     await directory.close();
   }
 }
 
-async function* stoppable(bytes: AsyncIterable<Uint8Array>, endIfTold: () => void): AsyncGenerator<Uint8Array> {
-  for await (const piece of bytes) {
-    endIfTold();
-    yield piece;
+async function* abortable(bytes: AsyncIterable<Uint8Array>, throwIfAborted: () => void): AsyncGenerator<Uint8Array> {
+  for await (const chunk of bytes) {
+    throwIfAborted();
+    yield chunk;
   }
 }

@@ -1,15 +1,15 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { listensAt, type PortSettings, reachedAt } from "../../node/addresses.ts";
-import { addressText } from "../../node/base/addresses.ts";
+import { advertisedAddress, listenAddress, type PortSettings } from "../../node/addresses.ts";
+import { formatAddress } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { createLogger } from "../../node/base/logger.ts";
 import { type CertificateFiles, readCertificate } from "../../node/certificate.ts";
-import { type Config, type NodeConfig, readConfig, secretVariables, startWarnings } from "../../node/config.ts";
+import { type Config, type NodeConfig, readConfig, secretVariables, startupWarnings } from "../../node/config.ts";
 import { isLoopback } from "../../node/peers/encryption.ts";
 import { readEnvironmentFile } from "../../node/settings-file.ts";
 import { durationText, sizeText } from "../format.ts";
-import { shellWord } from "../shell-word.ts";
+import { shellQuote } from "../shell-word.ts";
 
 export interface CheckOptions {
   readonly config: string;
@@ -23,7 +23,7 @@ export interface ConfigReport {
   /** What the nodes would do; empty where they would refuse to start. */
   readonly plan: readonly string[];
   /** What is allowed, and seldom meant. */
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
   /** Why the nodes would not start. */
   readonly problems: readonly string[];
 }
@@ -42,31 +42,31 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   };
   const { config: path, node, secrets } = options;
   attempt(() => createLogger({}, environment["DEPOSITO_LOG_LEVEL"]));
-  const kept = secrets === undefined ? {} : (attempt(() => readEnvironmentFile(secrets)) ?? {});
-  const read = attempt(() => readConfig(path, { ...kept, ...environment }));
+  const fileSecrets = secrets === undefined ? {} : (attempt(() => readEnvironmentFile(secrets)) ?? {});
+  const read = attempt(() => readConfig(path, { ...fileSecrets, ...environment }));
   if (read !== undefined && "problems" in read) problems.push(...read.problems);
-  if (read === undefined || "problems" in read) return { plan: [], doubts: [], problems };
+  if (read === undefined || "problems" in read) return { plan: [], warnings: [], problems };
   const { config } = read;
   const nodes = config.nodes.filter(({ id }) => node === undefined || id === node);
   if (nodes.length === 0) problems.push(`there is no node ${node}; its nodes are ${idsOf(config.nodes)}`);
-  const certificate = attempt(() => certificatePlan(config.tls)) ?? [];
-  if (problems.length > 0) return { plan: [], doubts: [], problems };
+  const certificate = attempt(() => describeCertificate(config.tls)) ?? [];
+  if (problems.length > 0) return { plan: [], warnings: [], problems };
   const files = new Set<string>();
   const sources = Object.entries(secretVariables).map(([variable, setting]) => {
     if (config[setting] === undefined) return `${setting}: none`;
     if (environment[variable] !== undefined) return `${setting}: found in ${variable}`;
-    const file = secrets !== undefined && kept[variable] !== undefined ? secrets : path;
+    const file = secrets !== undefined && fileSecrets[variable] !== undefined ? secrets : path;
     files.add(file);
     return `${setting}: found in ${file}`;
   });
   return {
-    plan: [...groupPlan(config), ...certificate, ...sources, ...nodes.flatMap(nodePlan)],
-    doubts: [...doubtsOf(config), ...Array.from(files).flatMap(openToOthers)],
+    plan: [...describeCluster(config), ...certificate, ...sources, ...nodes.flatMap(describeNode)],
+    warnings: [...findWarnings(config), ...Array.from(files).flatMap(warnIfReadableByOthers)],
     problems,
   };
 }
 
-function groupPlan({
+function describeCluster({
   cluster,
   nodes,
   defaultReplicas,
@@ -89,49 +89,54 @@ function groupPlan({
   ];
 }
 
-function nodePlan({ id, role, zone, api, s3, peer, dataDir }: NodeConfig): readonly string[] {
+function describeNode({ id, role, zone, api, s3, peer, dataDir }: NodeConfig): readonly string[] {
   const addresses = { clients: api, S3: s3, "other nodes": peer };
   return [
     `node ${id}: ${role} in zone ${zone}`,
-    ...Object.entries(addresses).map(([who, address]) => `  ${who}: ${address === undefined ? "none" : at(address)}`),
+    ...Object.entries(addresses).map(
+      ([who, address]) => `  ${who}: ${address === undefined ? "none" : describePort(address)}`,
+    ),
     `  data: ${dataDir}${existsSync(dataDir) ? "" : ", which the first start makes"}`,
   ];
 }
 
-function at(port: PortSettings): string {
-  const reached = addressText(reachedAt(port));
-  const own = addressText(listensAt(port));
-  return reached === own ? own : `${reached}, where it listens at ${own}`;
+function describePort(port: PortSettings): string {
+  const advertised = formatAddress(advertisedAddress(port));
+  const listening = formatAddress(listenAddress(port));
+  return advertised === listening ? listening : `${advertised}, where it listens at ${listening}`;
 }
 
 /** Of this machine's files: on others they may differ. */
-function certificatePlan(files: CertificateFiles | undefined): readonly string[] {
+function describeCertificate(files: CertificateFiles | undefined): readonly string[] {
   if (files === undefined) return ["clients: speak HTTP without TLS"];
-  const { endsAt } = readCertificate(files);
-  return [`clients: speak TLS; the certificate in ${files.certificate} ends at ${endsAt.toISOString()}`];
+  const { expiresAt } = readCertificate(files);
+  return [`clients: speak TLS; the certificate in ${files.certificate} ends at ${expiresAt.toISOString()}`];
 }
 
-function doubtsOf(config: Config): readonly string[] {
+function findWarnings(config: Config): readonly string[] {
   const { nodes, defaultReplicas, auditLog } = config;
-  const doubts: string[] = [];
+  const warnings: string[] = [];
   const voters = nodes.filter(({ role }) => role === "voter").length;
   if (voters % 2 === 0)
-    doubts.push(`nodes: ${voters} voters survive no more failures than ${voters - 1}; add one, or make one "storage"`);
+    warnings.push(
+      `nodes: ${voters} voters survive no more failures than ${voters - 1}; add one, or make one "storage"`,
+    );
   if (defaultReplicas > nodes.length)
-    doubts.push(`defaultReplicas: ${defaultReplicas} replicas need as many nodes, and there are ${nodes.length}`);
+    warnings.push(`defaultReplicas: ${defaultReplicas} replicas need as many nodes, and there are ${nodes.length}`);
   if (auditLog !== undefined && !existsSync(dirname(auditLog)))
-    doubts.push(`auditLog: there is no folder ${dirname(auditLog)} here, and lines that cannot be written are lost`);
-  for (const node of nodes) doubts.push(...startWarnings(config, node).map((advice) => `nodes: ${node.id}: ${advice}`));
+    warnings.push(`auditLog: there is no folder ${dirname(auditLog)} here, and lines that cannot be written are lost`);
+  for (const node of nodes)
+    warnings.push(...startupWarnings(config, node).map((advice) => `nodes: ${node.id}: ${advice}`));
   const local = nodes.filter(({ peer }) => isLoopback(peer.host));
   if (local.length > 0 && local.length < nodes.length)
-    doubts.push(`nodes: other machines cannot reach ${idsOf(local)} at a loopback address; name one that they can`);
-  return doubts;
+    warnings.push(`nodes: other machines cannot reach ${idsOf(local)} at a loopback address; name one that they can`);
+  return warnings;
 }
 
 /** Whether other accounts of this machine can read a file with secrets. */
-function openToOthers(path: string): readonly string[] {
+function warnIfReadableByOthers(path: string): readonly string[] {
   if ((statSync(path).mode & 0o044) === 0) return [];
-  return [`${path}: other accounts of this machine can read its secrets; chmod 600 ${shellWord(path)}`];
+  return [`${path}: other accounts of this machine can read its secrets; chmod 600 ${shellQuote(path)}`];
 }
 
 function idsOf(nodes: readonly NodeConfig[]): string {

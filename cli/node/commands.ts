@@ -4,133 +4,136 @@ import type { BackupHeader } from "../../node/backup/format.ts";
 import { systemClock } from "../../node/base/clock.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { createLogger, type Logger } from "../../node/base/logger.ts";
-import { collectBuffersInTime, judgeBuffersWithHeap } from "../../node/buffer-memory.ts";
+import { countBuffersInHeapLimit, startBufferGcMonitor } from "../../node/buffer-memory.ts";
 import { type Config, loadConfig, type NodeConfig } from "../../node/config.ts";
 import { systemEnvironment } from "../../node/environment.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { readEnvironmentFile } from "../../node/settings-file.ts";
-import { refuseForeign } from "../../node/storage/data-directory.ts";
-import { makePrivate, ownAccountOnly } from "../../node/storage/system/private-folder.ts";
+import { refuseForeignDirectory } from "../../node/storage/data-directory.ts";
+import { makePrivate, privateUmask } from "../../node/storage/system/private-folder.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { namedAuthority } from "../authority.ts";
-import { endAtOnce } from "../end-at-once.ts";
-import { onEndSignal } from "../end-signals.ts";
+import { loadCaCertificates } from "../authority.ts";
+import { forceExit } from "../end-at-once.ts";
+import { onExitSignal } from "../end-signals.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { printed } from "../shown-text.ts";
+import { sanitize } from "../shown-text.ts";
 import { textsFor } from "../texts/texts.ts";
 import { saveBackup } from "./backup.ts";
 import { type CheckOptions, checkConfig } from "./check-config.ts";
-import { endBecauseOf } from "./ending.ts";
+import { exitWithError } from "./ending.ts";
 import { restoreNode } from "./restore.ts";
 
 // The commands of a node; `program.ts` has their names and options.
 
 /** A second signal counts as one from here on. */
-const impatientMs = 1000;
+const secondSignalMs = 1000;
 
 /** Which node of which configuration a command is about. */
-export interface NodeChoice {
+export interface NodeSelection {
   readonly config: string;
   readonly node: string;
   /** A file with variables that the environment lacks. */
   readonly secrets?: string;
 }
 
-export interface BackupOptions extends NodeChoice {
+export interface BackupOptions extends NodeSelection {
   readonly out: string;
   readonly offline: boolean;
   readonly ca?: string;
 }
 
-export interface RestoreOptions extends NodeChoice {
+export interface RestoreOptions extends NodeSelection {
   readonly from: string;
   readonly replace: boolean;
 }
 
 /** The node that a command acts as, from then on also in what it writes. @throws {DepositoError} `config-invalid` */
-function choose({ config: path, node, secrets }: NodeChoice): { readonly config: Config; readonly own: NodeConfig } {
-  process.umask(ownAccountOnly);
-  const kept = secrets === undefined ? {} : readEnvironmentFile(secrets);
-  const config = loadConfig(path, { ...kept, ...process.env });
-  const own = config.nodes.find(({ id }) => id === node);
-  if (own !== undefined) return { config, own };
+function loadNodeConfig({ config: path, node, secrets }: NodeSelection): {
+  readonly config: Config;
+  readonly self: NodeConfig;
+} {
+  process.umask(privateUmask);
+  const fileSecrets = secrets === undefined ? {} : readEnvironmentFile(secrets);
+  const config = loadConfig(path, { ...fileSecrets, ...process.env });
+  const self = config.nodes.find(({ id }) => id === node);
+  if (self !== undefined) return { config, self };
   const names = config.nodes.map(({ id }) => id).join(", ");
   throw new DepositoError("config-invalid", `${path} has no node ${node}; its nodes are ${names}`);
 }
 
 /** `deposito backup` */
 export async function backup(options: BackupOptions): Promise<void> {
-  const { config, own } = choose(options);
+  const { config, self } = loadNodeConfig(options);
   const { out, offline } = options;
-  const logger = createLogger({ node: own.id }, "warn", process.stderr.fd);
+  const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
   const { adminToken, tls } = config;
   if (tls === undefined && options.ca !== undefined)
     throw new DepositoError("config-invalid", `--ca is for nodes with TLS, and ${options.config} has no tls`);
-  const ca = tls === undefined || offline ? undefined : trustedFor(tls.certificate, options.ca);
-  const asked = { own, adminToken, certificate: tls?.certificate, ca, out, offline, logger };
-  const { header, sizeBytes } = await untilTold((stop) => saveBackup({ ...asked, stop }));
-  say(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and whole`);
+  const ca = tls === undefined || offline ? undefined : trustedCertificates(tls.certificate, options.ca);
+  const request = { self, adminToken, certificate: tls?.certificate, ca, out, offline, logger };
+  const { header, sizeBytes } = await runUntilSignal((stop) => saveBackup({ ...request, stop }));
+  print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and whole`);
 }
 
 /** `--ca` alone. `DEPOSITO_CA` may be meant for a proxy or another cluster, so this machine's certificate stays trusted beside it. */
-function trustedFor(certificate: string, option: string | undefined): string | undefined {
+function trustedCertificates(certificate: string, option: string | undefined): string | undefined {
   const texts = textsFor(process.env);
-  const named = namedAuthority(option, process.env, texts);
+  const named = loadCaCertificates(option, process.env, texts);
   if (named === undefined || option !== undefined || !existsSync(certificate)) return named;
-  return `${named}\n${namedAuthority(certificate, {}, texts)}`;
+  return `${named}\n${loadCaCertificates(certificate, {}, texts)}`;
 }
 
 /** `deposito restore` */
 export async function restore(options: RestoreOptions): Promise<void> {
-  const { config, own } = choose(options);
+  const { config, self } = loadNodeConfig(options);
   const { from, replace } = options;
-  const logger = createLogger({ node: own.id }, "warn", process.stderr.fd);
-  const header = await untilTold((stop) => restoreNode({ own, from, replace, logger, stop }));
-  const others = config.nodes.filter(({ id }) => id !== own.id).map(({ id }) => id);
+  const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
+  const header = await runUntilSignal((stop) => restoreNode({ self, from, replace, logger, stop }));
+  const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
   const rest = `; restore ${others.join(", ")} from the same file, unless their group runs again already`;
   const next = others.length === 0 ? "" : rest;
-  say(`${own.dataDir}: ${describeBackup(header)}${next}, then start every node`);
+  print(`${self.dataDir}: ${describeBackup(header)}${next}, then start every node`);
 }
 
 /** `deposito check-config` */
 export async function check(options: CheckOptions): Promise<void> {
-  const { plan, doubts, problems } = checkConfig(options, process.env);
+  const { plan, warnings, problems } = checkConfig(options, process.env);
   if (problems.length > 0) {
     const { config } = options;
     const lines = [`deposito: ${config} cannot be used yet:`, ...problems.map((problem) => `  ${problem}`)];
-    process.stderr.write(`${printed(lines, process.stderr)}\n`);
+    process.stderr.write(`${sanitize(lines, process.stderr)}\n`);
     process.exit(exitCodes.failed.code);
   }
-  process.stdout.write(`${printed([...plan, ...doubts.map((doubt) => `note: ${doubt}`)], process.stdout)}\n`);
+  process.stdout.write(`${sanitize([...plan, ...warnings.map((warning) => `note: ${warning}`)], process.stdout)}\n`);
 }
 
 /** What works on a data directory or a backup is not left in the middle: told to end, it leaves both as after a failure. */
-async function untilTold<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
+async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
   const stop = new AbortController();
   const { code } = exitCodes.interrupted;
-  onImpatientSignal(code, () => stop.abort());
+  onStopSignal(code, () => stop.abort());
   try {
     return await work(stop.signal);
   } catch (error) {
-    if (stop.signal.aborted) endAtOnce(code);
+    if (stop.signal.aborted) forceExit(code);
     throw error;
   }
 }
 
 /** Calls `stop` for each signal that asks this process to end; a second one ends it at once. */
-function onImpatientSignal(exitCode: number, stop: (signal: NodeJS.Signals) => void): void {
+function onStopSignal(exitCode: number, stop: (signal: NodeJS.Signals) => void): void {
   let firstMs: number | undefined;
-  onEndSignal((signal) => {
+  onExitSignal((signal) => {
     const nowMs = systemClock.monotonicMs();
     firstMs ??= nowMs;
     stop(signal);
     // One right after the first is the same Ctrl-C, from the terminal and the parent.
-    if (nowMs - firstMs >= impatientMs) endAtOnce(exitCode);
+    if (nowMs - firstMs >= secondSignalMs) forceExit(exitCode);
   });
 }
 
-function say(text: string): void {
-  process.stdout.write(`${printed(text, process.stdout)}\n`);
+function print(text: string): void {
+  process.stdout.write(`${sanitize(text, process.stdout)}\n`);
 }
 
 /**
@@ -142,35 +145,35 @@ function describeBackup({ clusterName, applied, totals, madeAt }: BackupHeader):
 }
 
 /** Runs one node until it is told to stop; starts it anew when its catalog must come from its peers. */
-export async function serve(options: NodeChoice): Promise<void> {
+export async function serve(options: NodeSelection): Promise<void> {
   // The runtime saves compiled code only when it ends, and a node may be killed.
   flushCompileCache();
-  const { config, own } = choose(options);
-  judgeBuffersWithHeap();
-  collectBuffersInTime(systemClock);
-  const { id: nodeId } = own;
+  const { config, self } = loadNodeConfig(options);
+  countBuffersInHeapLimit();
+  startBufferGcMonitor(systemClock);
+  const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
-  await closeToOthers(own.dataDir, logger);
+  await restrictDataDirectory(self.dataDir, logger);
   const stop = new AbortController();
-  onImpatientSignal(1, (signal) => {
+  onStopSignal(1, (signal) => {
     logger.info({ signal }, "stopping");
     stop.abort(new DepositoError("no-quorum", "this node is stopping"));
   });
   const die = (error: unknown) => {
     logger.fatal({ err: error }, "ending at once, so that nothing more is promised");
-    endBecauseOf(error); // also there, because the log may lie on the disk that has failed
+    exitWithError(error); // also there, because the log may lie on the disk that has failed
   };
   process.on("uncaughtException", die);
   await runUntilStopped({ config, nodeId, logger, environment: systemEnvironment, stop: stop.signal, die });
   logger.info("stopped");
-  endAtOnce(exitCodes.done.code);
+  forceExit(exitCodes.done.code);
 }
 
 /** Makes the data directory private; if another account owns it, or the file system has no modes, only logs that. */
-async function closeToOthers(dataDir: string, logger: Logger): Promise<void> {
+async function restrictDataDirectory(dataDir: string, logger: Logger): Promise<void> {
   try {
     // Another folder, given by mistake, stays as it is: the node refuses it when it opens it.
-    await refuseForeign({ path: dataDir, disk: systemDisk });
+    await refuseForeignDirectory({ path: dataDir, disk: systemDisk });
     await makePrivate(dataDir);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT" || hasCode(error, "data-directory-foreign")) return;

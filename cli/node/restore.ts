@@ -6,12 +6,12 @@ import type { Logger } from "../../node/base/logger.ts";
 import { readMeta } from "../../node/catalog/apply.ts";
 import type { NodeConfig } from "../../node/config.ts";
 import { restoreDirectory } from "../../node/storage/restored-directory.ts";
-import { firstMissing, giveToOwner } from "../../node/storage/system/directory-owner.ts";
+import { chownToDirectoryOwner, firstMissingAncestor } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { fileBytes } from "../../node/storage/system/whole-file.ts";
+import { streamFile } from "../../node/storage/system/whole-file.ts";
 
 export interface RestoreCommandOptions {
-  readonly own: NodeConfig;
+  readonly self: NodeConfig;
   /** The backup. */
   readonly from: string;
   /** The metadata of another group that lies in the node's directory may go. */
@@ -27,27 +27,27 @@ export interface RestoreCommandOptions {
  * @throws {DepositoError} saying what to do; the directory then has not changed.
  */
 export async function restoreNode(options: RestoreCommandOptions): Promise<BackupHeader> {
-  const { own, from, replace, logger, stop } = options;
-  const endIfTold = () => stop?.throwIfAborted();
+  const { self, from, replace, logger, stop } = options;
+  const throwIfAborted = () => stop?.throwIfAborted();
   // Before anything is touched; and again while it is written, in case the disk is what is damaged.
-  const header = await readBackup(fileBytes(from), async () => endIfTold());
-  const made = await firstMissing(own.dataDir);
+  const header = await readBackup(streamFile(from), async () => throwIfAborted());
+  const firstCreated = await firstMissingAncestor(self.dataDir);
   await restoreDirectory({
-    path: own.dataDir,
-    nodeId: own.id,
+    path: self.dataDir,
+    nodeId: self.id,
     disk: systemDisk,
     logger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
+    readApplied: (catalog) => readMeta(catalog).applied,
     incarnation: newIncarnation(),
     restored: backupId(header),
     replace,
-    onReleased: () => giveToOwner(own.dataDir, logger, made),
+    onReleased: () => chownToDirectoryOwner(self.dataDir, logger, firstCreated),
     fill: async (write) => {
-      const written = await readBackup(fileBytes(from), async (rows) => {
-        endIfTold();
+      const written = await readBackup(streamFile(from), async (rows) => {
+        throwIfAborted();
         await write(rows);
       });
-      endIfTold();
+      throwIfAborted();
       // By this id the nodes of the new group know that they begin with the same catalog.
       if (backupId(written) !== backupId(header))
         throw new DepositoError(

@@ -1,7 +1,7 @@
 import { version } from "../../node/base/version.ts";
 import { type ClusterFile, keepVersionsDays, newSecrets } from "../local/cluster-file.ts";
 import { composeFile } from "./compose-file.ts";
-import type { Starter } from "./starters.ts";
+import type { ServiceManager } from "./starters.ts";
 import { systemdUnit, unitName } from "./systemd-unit.ts";
 
 /** The ports of every node: for clients, for S3 programs, and for the other nodes. */
@@ -11,18 +11,18 @@ export interface Setup {
   readonly cluster: string;
   /** The addresses of the machines; each runs one node, `n1` on the first. */
   readonly hosts: readonly string[];
-  readonly starter: Starter;
+  readonly serviceManager: ServiceManager;
 }
 
-export interface MadeFile {
+export interface GeneratedFile {
   readonly name: string;
   readonly text: string;
   readonly mode: number;
 }
 
 /** The files that every machine gets; only one of them has secrets. */
-export function machineFiles({ cluster, hosts, starter }: Setup): readonly MadeFile[] {
-  const dataDir = starter === "compose" ? "/data" : "/var/lib/deposito";
+export function machineFiles({ cluster, hosts, serviceManager }: Setup): readonly GeneratedFile[] {
+  const dataDir = serviceManager === "compose" ? "/data" : "/var/lib/deposito";
   const file: Pick<ClusterFile, "cluster" | "registration" | "keepVersionsDays"> & {
     readonly nodes: readonly unknown[];
   } = {
@@ -42,8 +42,8 @@ export function machineFiles({ cluster, hosts, starter }: Setup): readonly MadeF
   return [
     { name: "cluster.json", text: jsonText(file), mode: 0o644 },
     { name: "secrets.env", text: secrets.join(""), mode: 0o600 },
-    ...(starter === "systemd" ? [{ name: unitName, text: systemdUnit, mode: 0o644 }] : []),
-    ...(starter === "compose" ? [{ name: "compose.yaml", text: composeFile(version), mode: 0o644 }] : []),
+    ...(serviceManager === "systemd" ? [{ name: unitName, text: systemdUnit, mode: 0o644 }] : []),
+    ...(serviceManager === "compose" ? [{ name: "compose.yaml", text: composeFile(version), mode: 0o644 }] : []),
   ];
 }
 

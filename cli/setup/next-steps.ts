@@ -1,13 +1,13 @@
 import { version } from "../../node/base/version.ts";
 import { apiUrl } from "../api-url.ts";
 import type { Texts } from "../texts/texts.ts";
-import { type MadeFile, nodeId, ports, type Setup } from "./machine-files.ts";
-import type { Starter } from "./starters.ts";
+import { type GeneratedFile, nodeId, ports, type Setup } from "./machine-files.ts";
+import type { ServiceManager } from "./starters.ts";
 import { unitName } from "./systemd-unit.ts";
 
 /** How the nodes are started with each. */
-const ways: Readonly<
-  Record<Starter, { readonly before: readonly string[]; readonly start: (node: string) => string }>
+const startCommands: Readonly<
+  Record<ServiceManager, { readonly before: readonly string[]; readonly start: (node: string) => string }>
 > = {
   systemd: {
     before: [
@@ -30,12 +30,12 @@ const ways: Readonly<
 
 /** What is left to do once the files are written. */
 export function nextSteps(
-  { hosts, starter }: Setup,
+  { hosts, serviceManager }: Setup,
   folder: string,
-  files: readonly MadeFile[],
+  files: readonly GeneratedFile[],
   texts: Texts["init"],
 ): readonly string[] {
-  const { before, start } = ways[starter];
+  const { before, start } = startCommands[serviceManager];
   const [first = ""] = hosts;
   const commands = hosts.map((_, index) => start(nodeId(index)));
   const width = Math.max(...commands.map(({ length }) => length));
@@ -43,7 +43,7 @@ export function nextSteps(
     texts.written(folder, files.map(({ name }) => name).join(", ")),
     "",
     texts.ports(`${ports.api}, ${ports.s3}`, ports.peer),
-    texts.copy(texts.where[starter](version)),
+    texts.copy(texts.where[serviceManager](version)),
     "",
     ...before.map((command) => `  ${command}`),
     ...commands.map((command, index) => `  ${command.padEnd(width)}  # ${texts.on(hosts[index] ?? "")}`),

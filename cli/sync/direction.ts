@@ -1,4 +1,4 @@
-import type { Transfer } from "../progress.ts";
+import type { TransferProgress } from "../progress.ts";
 import type { SyncPair } from "./side-files.ts";
 
 /** What a sync did to a file. `same`: its bytes and its replica count, though its time or permissions may have been updated. */
@@ -7,7 +7,7 @@ export type SyncOutcome = "copied" | "recounted" | "same";
 export type Removal = "removed" | "kept";
 
 /** What a file needs, judged by the two listings: nothing, an `update` that reads no bytes, or a comparison of its `bytes`. */
-export type Need = "nothing" | "update" | "bytes";
+export type RequiredWork = "nothing" | "update" | "bytes";
 
 /** What differs between both ways of a sync. */
 export interface Direction {
@@ -17,12 +17,12 @@ export interface Direction {
   nameOf(pair: SyncPair): string;
   /** The size of the file as it is to be. */
   sizeOf(pair: SyncPair): number;
-  /** `stepMs` is the precision of the local disk's times. */
-  needOf(pair: SyncPair, stepMs: number): Need;
+  /** `precisionMs` is the precision of the local disk's times. */
+  requiredWork(pair: SyncPair, precisionMs: number): RequiredWork;
   /** Makes the other side the same; only bytes that differ are sent. */
-  bring(pair: SyncPair, need: Need, transfer: Transfer): Promise<SyncOutcome>;
-  /** What `bring` would return or refuse. Changes nothing. */
-  predict(pair: SyncPair, need: Need): Promise<SyncOutcome>;
+  apply(pair: SyncPair, work: RequiredWork, transfer: TransferProgress): Promise<SyncOutcome>;
+  /** What `apply` would return or refuse. Changes nothing. */
+  predict(pair: SyncPair, work: RequiredWork): Promise<SyncOutcome>;
   /** Whether a file that the side that is copied does not have may go. */
   isRemovable(pair: SyncPair): boolean;
   /** Removes a file that the side that is copied does not have. `kept`: it turned out to hold a file that is wanted. */

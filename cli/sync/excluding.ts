@@ -10,7 +10,7 @@ export interface PatternRoot {
   isNamedBy(path: string): boolean;
 }
 
-const mostGlobs = 1000;
+const maxGlobs = 1000;
 
 /** Only what a shell has by default: `!`, `#` and parentheses are text, and `*` also matches a leading dot. */
 const globOptions = {
@@ -28,33 +28,33 @@ const globOptions = {
  * restricts it to folders. A pattern that can be read in several ways excludes what any of them matches.
  * @throws {CommandError} `usage` for a pattern that can match nothing
  */
-export async function excluding(patterns: readonly string[], root: PatternRoot): Promise<IsExcluded> {
+export async function compileExcludes(patterns: readonly string[], root: PatternRoot): Promise<IsExcluded> {
   if (patterns.length === 0) return () => false;
   const { braceExpand, Minimatch } = await import("minimatch");
   const globs = new Set<string>();
   for (const typed of patterns) {
     const pattern = process.platform === "win32" ? typed.replaceAll("\\", "/") : typed;
-    const alternatives = braceExpand(pattern, { braceExpandMax: mostGlobs + 1 });
-    const asText = (path: string) => path.replaceAll(/[[\]\\]/g, "\\$&"); // `[id].tsx` is a common name
-    const found = pathsIn(root, pattern).map(asText);
+    const alternatives = braceExpand(pattern, { braceExpandMax: maxGlobs + 1 });
+    const escapeGlob = (path: string) => path.replaceAll(/[[\]\\]/g, "\\$&"); // `[id].tsx` is a common name
+    const found = pathsIn(root, pattern).map(escapeGlob);
     for (const alternative of alternatives) {
       const paths = pathsIn(root, alternative);
-      if (paths.length === 0) throw matchesNothing(alternative, root);
+      if (paths.length === 0) throw matchesNothingError(alternative, root);
       found.push(...paths);
     }
-    if (found.length === 0) throw matchesNothing(typed, root);
-    const own = new Set<string>();
-    for (const glob of found.values().flatMap(crossingFolders))
-      if (own.add(glob).size > mostGlobs)
+    if (found.length === 0) throw matchesNothingError(typed, root);
+    const expanded = new Set<string>();
+    for (const glob of found.values().flatMap(expandGlobstar))
+      if (expanded.add(glob).size > maxGlobs)
         throw new CommandError(
           "usage",
-          `--exclude ${typed} stands for more than ${mostGlobs} patterns`,
+          `--exclude ${typed} stands for more than ${maxGlobs} patterns`,
           "use * or [0-9]",
         );
-    for (const glob of own) for (const each of withContents(glob)) globs.add(each);
+    for (const glob of expanded) for (const variant of withContents(glob)) globs.add(variant);
   }
   const matchers = Array.from(globs, (glob) => new Minimatch(glob, globOptions));
-  return (place) => matchers.some((matcher) => matcher.match(place));
+  return (relativePath) => matchers.some((matcher) => matcher.match(relativePath));
 }
 
 /** The pattern as paths from the top of the folder: as it is written, and without the folder's own path if it begins with that. */
@@ -70,10 +70,10 @@ function pathsIn(root: PatternRoot, pattern: string): readonly string[] {
 }
 
 /** As in rsync, `**` crosses folders also inside a name (`build/**.o`), where minimatch takes it for `*`. */
-function* crossingFolders(glob: string): Generator<string> {
+function* expandGlobstar(glob: string): Generator<string> {
   const inName = /(?<=[^/*])\*{2,}|\*{2,}(?=[^/*])|\*{3,}/;
   if (!inName.test(glob)) return yield glob;
-  for (const part of ["*", "*/**/*"]) yield* crossingFolders(glob.replace(inName, part));
+  for (const part of ["*", "*/**/*"]) yield* expandGlobstar(glob.replace(inName, part));
 }
 
 /** A folder is excluded with all that is in it. */
@@ -83,7 +83,7 @@ function withContents(glob: string): readonly string[] {
   return [`${glob.replace(/(?<=^|\/)\*\*\/$/, "**/*/")}**`];
 }
 
-function matchesNothing(pattern: string, { name }: PatternRoot): CommandError {
+function matchesNothingError(pattern: string, { name }: PatternRoot): CommandError {
   const hint = "name something inside the folder, such as cache/, ./notes or '*.tmp'";
   return new CommandError("usage", `--exclude ${pattern} can match nothing in ${name}`, hint);
 }

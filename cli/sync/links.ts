@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { realPathOf } from "../download-target.ts";
 
 /** Whether a place below a folder is a link, or lies behind one. The folder itself may be a link: the user named it. */
-export function hasLinkOnTheWay(folder: string, place: string): boolean {
+export function crossesSymlink(folder: string, relativePath: string): boolean {
   let path = realPathOf(folder) ?? folder;
-  for (const part of place.split("/")) {
+  for (const part of relativePath.split("/")) {
     path = join(path, part);
-    const facts = lstatSync(path, { throwIfNoEntry: false });
-    if (facts?.isDirectory() !== true) return facts?.isSymbolicLink() === true;
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (stats?.isDirectory() !== true) return stats?.isSymbolicLink() === true;
   }
   return false;
 }

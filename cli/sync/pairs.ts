@@ -1,41 +1,44 @@
 /** What is under one name here and in the cluster; one of both may be missing. */
 export interface Pair<Local, Remote> {
-  readonly place: string;
+  readonly relativePath: string;
   readonly local: Local | undefined;
   readonly remote: Remote | undefined;
 }
 
-interface Placed {
+interface HasRelativePath {
   /** The path below the folder, with `/` as separator. */
-  readonly place: string;
+  readonly relativePath: string;
 }
 
 /**
  * Brings together what has the same name on both sides. Where one side has a name that only looks the same, as `é` from macOS and from
  * Linux, and no other file for it, that is the same file.
  */
-export function paired<Local extends Placed, Remote extends Placed>(
+export function pairFiles<Local extends HasRelativePath, Remote extends HasRelativePath>(
   locals: readonly Local[],
   remotes: readonly Remote[],
 ): readonly Pair<Local, Remote>[] {
-  const left = new Map(remotes.map((remote) => [remote.place, remote]));
+  const unmatchedRemotes = new Map(remotes.map((remote) => [remote.relativePath, remote]));
   const pairs: Pair<Local, Remote>[] = [];
-  const alone: Local[] = [];
+  const unmatchedLocals: Local[] = [];
   for (const local of locals) {
-    const remote = left.get(local.place);
-    if (remote === undefined) alone.push(local);
+    const remote = unmatchedRemotes.get(local.relativePath);
+    if (remote === undefined) unmatchedLocals.push(local);
     else {
-      left.delete(local.place);
-      pairs.push({ place: local.place, local, remote });
+      unmatchedRemotes.delete(local.relativePath);
+      pairs.push({ relativePath: local.relativePath, local, remote });
     }
   }
-  const byLook = new Map(Array.from(left.keys(), (place) => [place.normalize("NFC"), place]));
-  for (const local of alone) {
-    const alike = byLook.get(local.place.normalize("NFC")) ?? "";
-    const remote = left.get(alike);
-    left.delete(alike);
-    pairs.push({ place: local.place, local, remote });
+  const byNormalizedPath = new Map(
+    Array.from(unmatchedRemotes.keys(), (relativePath) => [relativePath.normalize("NFC"), relativePath]),
+  );
+  for (const local of unmatchedLocals) {
+    const equivalent = byNormalizedPath.get(local.relativePath.normalize("NFC")) ?? "";
+    const remote = unmatchedRemotes.get(equivalent);
+    unmatchedRemotes.delete(equivalent);
+    pairs.push({ relativePath: local.relativePath, local, remote });
   }
-  for (const remote of left.values()) pairs.push({ place: remote.place, local: undefined, remote });
+  for (const remote of unmatchedRemotes.values())
+    pairs.push({ relativePath: remote.relativePath, local: undefined, remote });
   return pairs;
 }

@@ -3,13 +3,13 @@ import { basename, dirname, join, resolve } from "node:path";
 import { realPathOf } from "../download-target.ts";
 import { homeFolder } from "../own-folders.ts";
 import type { PatternRoot } from "./excluding.ts";
-import type { Sides } from "./sides.ts";
+import type { SyncRoots } from "./sides.ts";
 
 /**
  * Recognizes the synced folder at the beginning of a pattern: by its prefix in the cluster, or by any path that leads to it here.
  * What the folder holds plays no part, so that a pattern means the same in every run and in both directions.
  */
-export function patternRoot({ folder, prefix }: Sides): PatternRoot {
+export function patternRoot({ folder, prefix }: SyncRoots): PatternRoot {
   return {
     name: folder,
     isNamedBy: (path) => {

@@ -1,8 +1,8 @@
 import type { ReportedLinks } from "../download-target.ts";
 import { inParallel } from "../in-parallel.ts";
-import { Pace, paceOf } from "../pace.ts";
+import { AdaptiveConcurrency, concurrencyFor } from "../pace.ts";
 import type { Session } from "../session.ts";
-import type { Direction, Need, Removal, SyncOutcome } from "./direction.ts";
+import type { Direction, Removal, RequiredWork, SyncOutcome } from "./direction.ts";
 import type { SyncPair } from "./side-files.ts";
 
 interface RunOptions {
@@ -14,13 +14,13 @@ interface RunOptions {
 /** Carries out the steps of one sync, or predicts them. Each file is counted once, by its outcome: no count is derived from others. */
 export class SyncRun {
   readonly #session: Session;
-  readonly #way: Direction;
+  readonly #direction: Direction;
   readonly #options: RunOptions;
   readonly #counts = { copied: 0, recounted: 0, same: 0, removed: 0, kept: 0, failed: 0 };
 
-  constructor(session: Session, way: Direction, options: RunOptions) {
+  constructor(session: Session, direction: Direction, options: RunOptions) {
     this.#session = session;
-    this.#way = way;
+    this.#direction = direction;
     this.#options = options;
   }
 
@@ -29,22 +29,22 @@ export class SyncRun {
     this.#counts.same += count;
   }
 
-  async bring(pairs: readonly SyncPair[], need: Need): Promise<void> {
+  async apply(pairs: readonly SyncPair[], work: RequiredWork): Promise<void> {
     if (pairs.length === 0) return;
     const { output } = this.#session;
     const { dryRun, parallel } = this.#options;
-    const way = this.#way;
-    const bytesOf = (pair: SyncPair) => (need === "bytes" ? way.sizeOf(pair) : 0);
+    const direction = this.#direction;
+    const bytesOf = (pair: SyncPair) => (work === "bytes" ? direction.sizeOf(pair) : 0);
     const totalBytes = pairs.reduce((sum, pair) => sum + bytesOf(pair), 0);
-    const board = await output.openBoard(pairs.length, dryRun || need !== "bytes" ? undefined : totalBytes);
-    const one = async (pair: SyncPair) => {
-      const transfer = board.begin(way.nameOf(pair));
-      await this.#count(pair, () => (dryRun ? this.#predict(pair, need) : way.bring(pair, need, transfer)));
+    const progress = await output.openProgress(pairs.length, dryRun || work !== "bytes" ? undefined : totalBytes);
+    const syncFile = async (pair: SyncPair) => {
+      const transfer = progress.start(direction.nameOf(pair));
+      await this.#count(pair, () => (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer)));
       transfer.end();
     };
     // One at a time, a dry run lists the same files in the same order.
-    await inParallel(pairs, parallel ?? (dryRun ? 1 : paceOf(pairs.length, totalBytes)), one, bytesOf);
-    output.closeBoard();
+    await inParallel(pairs, parallel ?? (dryRun ? 1 : concurrencyFor(pairs.length, totalBytes)), syncFile, bytesOf);
+    output.closeProgress();
   }
 
   /** After any failure nothing is removed. A dry run lists the files all the same: the failure may be gone by the real run. */
@@ -53,9 +53,9 @@ export class SyncRun {
     const { output, exitCode } = this.#session;
     const { dryRun } = this.#options;
     if (exitCode !== 0 && !dryRun) return output.note(output.texts.nothingDeleted);
-    await inParallel(pairs, new Pace(), (pair) =>
+    await inParallel(pairs, new AdaptiveConcurrency(), (pair) =>
       this.#count(pair, async () => {
-        if (!dryRun) return await this.#way.remove(pair);
+        if (!dryRun) return await this.#direction.remove(pair);
         this.#announce(pair, "remove");
         return "removed";
       }),
@@ -63,36 +63,36 @@ export class SyncRun {
   }
 
   get summary(): string {
-    const { synced, wouldSync, syncCounts } = this.#session.output.texts;
+    const { syncSummary, syncPlanSummary, syncCounts } = this.#session.output.texts;
     const { copied, same, removed } = this.#counts;
     const others = (["recounted", "failed"] as const)
       .filter((kind) => this.#counts[kind] > 0)
       .map((kind) => syncCounts[kind](this.#counts[kind]));
-    if (this.#options.dryRun) return [wouldSync(copied, removed, same), ...others].join(", ");
+    if (this.#options.dryRun) return [syncPlanSummary(copied, removed, same), ...others].join(", ");
     const removals = removed > 0 ? [syncCounts.removed(removed)] : [];
-    return [synced(copied, same), ...removals, ...others].join(", ");
+    return [syncSummary(copied, same), ...removals, ...others].join(", ");
   }
 
-  async #count(pair: SyncPair, act: () => Promise<SyncOutcome | Removal>): Promise<void> {
+  async #count(pair: SyncPair, action: () => Promise<SyncOutcome | Removal>): Promise<void> {
     let outcome: SyncOutcome | Removal | "failed" = "failed";
-    await this.#session.attempt(this.#way.nameOf(pair), () =>
-      this.#options.links.once(async () => {
-        outcome = await act();
+    await this.#session.attempt(this.#direction.nameOf(pair), () =>
+      this.#options.links.reportOnce(async () => {
+        outcome = await action();
       }),
     );
     this.#counts[outcome] += 1;
   }
 
-  async #predict(pair: SyncPair, need: Need): Promise<SyncOutcome> {
+  async #predict(pair: SyncPair, work: RequiredWork): Promise<SyncOutcome> {
     this.#session.signal.throwIfAborted();
-    const outcome = await this.#way.predict(pair, need);
+    const outcome = await this.#direction.predict(pair, work);
     if (outcome !== "same") this.#announce(pair, outcome === "copied" ? "copy" : "recount");
     return outcome;
   }
 
   #announce(pair: SyncPair, would: "copy" | "recount" | "remove"): void {
     const { output } = this.#session;
-    const name = this.#way.nameOf(pair);
+    const name = this.#direction.nameOf(pair);
     output.result({ name, would }, `${output.texts.would[would]}  ${name}`);
   }
 }

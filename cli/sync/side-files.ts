@@ -2,22 +2,22 @@ import { stat } from "node:fs/promises";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../command-error.ts";
 import type { ReportedLinks } from "../download-target.ts";
-import { listUnder } from "../list-under.ts";
-import { searchOf } from "../local-files.ts";
-import { factsOf, filesBelow, type IsExcluded, type TreeFile } from "../local-tree.ts";
+import { listPrefix } from "../list-under.ts";
+import { searchOptionsFor } from "../local-files.ts";
+import { type IsExcluded, requireStat, type TreeFile, walkFolder } from "../local-tree.ts";
 import type { Session } from "../session.ts";
 import type { Pair } from "./pairs.ts";
-import type { Sides } from "./sides.ts";
+import type { SyncRoots } from "./sides.ts";
 
 /** A file of the cluster; where its replicas are does not matter, and would take most of the memory. */
 export interface RemoteFile extends Omit<FileRecordJson, "placement"> {
   /** Its name behind the prefix. */
-  readonly place: string;
+  readonly relativePath: string;
 }
 
 export type SyncPair = Pair<TreeFile, RemoteFile>;
 
-export interface Choice {
+export interface FileSelection {
   readonly isExcluded: IsExcluded;
   readonly copyLinks: boolean;
   readonly skipLinks: boolean;
@@ -28,33 +28,37 @@ export interface Choice {
  * What lies in the folder here; what cannot be read is reported. A folder that is written to need not be there yet.
  * @throws {CommandError} `usage`: it is a file
  */
-export async function localFiles(
+export async function listLocalFiles(
   session: Session,
-  { folder, isUp }: Sides,
-  choice: Choice,
+  { folder, isUpload }: SyncRoots,
+  selection: FileSelection,
   links: ReportedLinks,
 ): Promise<TreeFile[]> {
-  const isThere = isUp || (await stat(folder).catch(() => undefined)) !== undefined;
-  if (!isThere) return [];
-  if (!(await factsOf(folder)).isDirectory())
+  const exists = isUpload || (await stat(folder).catch(() => undefined)) !== undefined;
+  if (!exists) return [];
+  if (!(await requireStat(folder)).isDirectory())
     throw new CommandError("usage", `${folder} is a file`, "deposito put and deposito get are for single files");
-  const search = { ...searchOf(session, choice), ...choice, signal: session.signal };
+  const search = { ...searchOptionsFor(session, selection), ...selection, signal: session.signal };
   return await Array.fromAsync(
-    filesBelow(folder, {
+    walkFolder(folder, {
       ...search,
-      onLeftOut: (error) => session.fail(error),
-      onLinkLeftOut: (path) => links.add(path),
+      onSkipped: (error) => session.fail(error),
+      onLinkSkipped: (path) => links.add(path),
     }),
   );
 }
 
 /** What begins with the prefix in the cluster, but for the empty files with which S3 programs mark folders. */
-export async function remoteFiles(session: Session, { prefix }: Sides, choice: Choice): Promise<RemoteFile[]> {
+export async function listRemoteFiles(
+  session: Session,
+  { prefix }: SyncRoots,
+  selection: FileSelection,
+): Promise<RemoteFile[]> {
   const files: RemoteFile[] = [];
-  for await (const { placement: _, ...record } of listUnder(session, prefix)) {
-    const place = record.name.slice(prefix.length);
-    const isMark = record.size === 0 && (place === "" || place.endsWith("/"));
-    if (!isMark && !choice.isExcluded(place)) files.push({ ...record, place });
+  for await (const { placement: _, ...record } of listPrefix(session, prefix)) {
+    const relativePath = record.name.slice(prefix.length);
+    const isFolderMarker = record.size === 0 && (relativePath === "" || relativePath.endsWith("/"));
+    if (!isFolderMarker && !selection.isExcluded(relativePath)) files.push({ ...record, relativePath });
   }
   return files;
 }

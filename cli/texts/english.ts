@@ -1,11 +1,11 @@
-import { stateWords } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/state-words.ts";
 
 const untrusted = "its certificate is not trusted here: --ca names a file with that of its authority";
 
 /** What is said in English; every other language says the same things. */
 export const english = {
   locale: "en",
-  ...stateWords.en,
+  ...stateLabels.en,
   prompts: () => import("@inquirer/i18n/en"),
   labels: { error: "error:", hint: "hint:" },
 
@@ -21,25 +21,26 @@ export const english = {
     copied: "copied",
   },
   replicas: (count: number) => (count === 1 ? "1 replica" : `${count} replicas`),
-  replicasOf: (present: number, wanted: number) => `${present} of ${wanted} replicas so far`,
-  stillWaiting: (subject: string, seconds: number) => `${subject}: not done after ${seconds} s`,
-  stillWaitingHint: "it goes on; deposito status shows what is missing, and the same command waits again",
+  partialReplicas: (present: number, wanted: number) => `${present} of ${wanted} replicas so far`,
+  waitTimedOut: (subject: string, seconds: number) => `${subject}: not done after ${seconds} s`,
+  waitTimedOutHint: "it goes on; deposito status shows what is missing, and the same command waits again",
   wouldCopy: (size: string, nodes: string) => `would copy ${size} to ${nodes}`,
   wouldFree: (size: string, nodes: string) => `would free ${size} on ${nodes}`,
   wouldChangeNothing: "would change nothing",
-  ofQuota: (used: string, quota: string) => `${used} of the quota of ${quota} are taken`,
-  byS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
+  quotaUsed: (used: string, quota: string) => `${used} of the quota of ${quota} are taken`,
+  usedByS3Versions: (size: string) => `${size} by noncurrent S3 versions`,
   overQuotaHint:
     "deposito rm --forever deletes files with their versions; an operator raises the quota with deposito client set --quota",
   noSpaceOrQuotaHint:
     "deposito rm --forever deletes files with their versions; an operator can raise the quota or add a node",
   findings: { same: "same", different: "different", "not-deposited": "not deposited" },
-  checked: (same: number, different: number, missing: number, unsafe: number) =>
+  checkSummary: (same: number, different: number, missing: number, unsafe: number) =>
     `${same} the same, ${different} different, ${missing} not deposited${unsafe === 0 ? "" : `, ${unsafe} the same but not safe`}`,
-  failedInAll: (count: number) => (count === 1 ? "this failed:" : `these ${count} failed:`),
+  failureSummary: (count: number) => (count === 1 ? "this failed:" : `these ${count} failed:`),
   would: { copy: "would copy", recount: "would change replicas", remove: "would remove" },
-  synced: (copied: number, same: number) => `${copied === 1 ? "1 file" : `${copied} files`} copied, ${same} the same`,
-  wouldSync: (copied: number, removed: number, same: number) =>
+  syncSummary: (copied: number, same: number) =>
+    `${copied === 1 ? "1 file" : `${copied} files`} copied, ${same} the same`,
+  syncPlanSummary: (copied: number, removed: number, same: number) =>
     `would copy ${copied} and remove ${removed} files; ${same} the same`,
   syncCounts: {
     removed: (count: number) => `${count} removed`,
@@ -49,7 +50,7 @@ export const english = {
   notRenewed: "this key only adds: unchanged files keep their age for rules, and --replicas is not recorded for them",
   nothingDeleted: "nothing was deleted, because not all could be read or copied",
   noFiles: (paths: string) => `there are no files in ${paths}`,
-  ownLeftOut: (path: string) =>
+  appPathSkipped: (path: string) =>
     `left out: ${path}, where deposito keeps things of its own; named by itself it is taken`,
   unfinishedUpload: "part of an unfinished upload",
   remedies: {
@@ -113,7 +114,7 @@ export const english = {
     folder: "folder",
     ends: "ends",
     lastUsed: "last used",
-    outOfReach: "out of reach",
+    unreachable: "out of reach",
     atRisk: "at risk",
     files: "files",
     quota: "quota",
@@ -135,19 +136,19 @@ export const english = {
   now: "now",
   lockedUntil: (time: string) => `locked until ${time}`,
   locked: "locked",
-  held: "under legal hold",
-  staysLocked: (lock: string) => `stays as a former version, ${lock}`,
-  lockedStays: (what: string, lock: string) => `${what} stays, ${lock}`,
+  legalHold: "under legal hold",
+  keptAsLockedVersion: (lock: string) => `stays as a former version, ${lock}`,
+  lockedNotRemoved: (what: string, lock: string) => `${what} stays, ${lock}`,
   versionOf: (name: string, version: number) => `version ${version} of ${name}`,
-  laterCount: (replicas: number, age: string) => `${replicas} after ${age}`,
+  replicasAfterAge: (replicas: number, age: string) => `${replicas} after ${age}`,
   wouldDelete: (files: number, size: string) => `would delete ${files} files, ${size}`,
-  wouldRecount: (files: number, copied: string, freed: string) =>
+  wouldChangeReplicas: (files: number, copied: string, freed: string) =>
     `would give ${files} files another count: copies of ${copied}, ${freed} freed`,
-  recounts: (files: number, copied: string, freed: string) =>
+  replicaChangeSummary: (files: number, copied: string, freed: string) =>
     `${files === 1 ? "1 file gets" : `${files} files get`} another count: copies of ${copied}, ${freed} freed`,
   wouldKeepCount: (files: number) =>
     `${files} files would keep their count, which was asked for or is from before there were rules`,
-  wouldReach: (files: number) => `of ${files} files, none would change now`,
+  wouldAffectNone: (files: number) => `of ${files} files, none would change now`,
   wouldDeleteVersions: (count: number, size: string) =>
     `would permanently delete ${count === 1 ? "1 version" : `${count} versions`}, ${size}`,
   wouldShortenVersions: (count: number) =>
@@ -162,7 +163,7 @@ export const english = {
       ? "1m is 1 minute; for 1 month write 30d"
       : `${count}m is ${count} minutes; for ${count} months write ${30 * count}d`,
   confirmRules: "Change the rules?",
-  versionsForever: (count: number) =>
+  versionsDeletedPermanently: (count: number) =>
     `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,
   wouldRevert: (name: string, version: string, replaced?: string) =>
     `would revert ${name} to version ${version}${replaced === undefined ? "" : `, replacing version ${replaced}`}`,
@@ -176,25 +177,25 @@ export const english = {
         ? "1 later name would go (a file renamed within the folder gets its name back; one that is new or moved in from outside would be deleted, and stay in the history)"
         : `${count} later names would go (files renamed within the folder get their names back; those that are new or moved in from outside would be deleted, and stay in the history)`,
   },
-  historyBegins: (time: string) =>
+  historyIncomplete: (time: string) =>
     `the history is complete only since ${time}: files that were deleted before may be missing, and cannot be named`,
-  movedAndGone: (name: string, version: number) =>
+  movedVersionUnavailable: (name: string, version: number) =>
     `version ${version} of ${name} was moved, and is not kept any more where it went, or not open to this key`,
   movedTo: (time: string, name: string) => `moved ${time} to ${name}`,
   restoredLater: (time: string) => `${time}, restored later`,
-  unpublishAbove: (folder: string) => `deposito unpublish ${folder} ends that, with everything in it`,
-  unpublishedBelow: (folder: string) => `also unpublished  ${folder}`,
+  unpublishParentHint: (folder: string) => `deposito unpublish ${folder} ends that, with everything in it`,
+  unpublishedSubfolder: (folder: string) => `also unpublished  ${folder}`,
   stillPublic: (folder: string) => `${folder} is still public`,
   nothingWasPublic: (folder: string) => `nothing in ${folder} was public`,
-  noPublicName: (folder: string) => `${folder} cannot be used as a public name`,
-  noPublicNameHint: "add --as NAME, with 3 to 63 lower-case letters, digits, dots and hyphens",
+  invalidPublicName: (folder: string) => `${folder} cannot be used as a public name`,
+  invalidPublicNameHint: "add --as NAME, with 3 to 63 lower-case letters, digits, dots and hyphens",
   keepVersionsHint: (folder: string) => `a rule keeps them: deposito rule set ${folder} --versions 7d`,
   versionsAreKeptHint: (name: string) =>
     `deposito history ${name} shows what is kept; a rule for versions already applies`,
   seeRulesHint:
     "versions are kept only where a rule says so; with the client's own secret, deposito rule ls lists the rules",
-  noRevertOfFile: "this node is too old to revert one file to a time",
-  noRevertOfFileHint: (name: string) => `deposito history ${name} lists its versions, and --to takes one`,
+  fileRevertUnsupported: "this node is too old to revert one file to a time",
+  revertToVersionHint: (name: string) => `deposito history ${name} lists its versions, and --to takes one`,
   confirmRevert: "Revert? Later files are deleted, and stay in the history.",
   undoRevert: (name: string, time: string) => `to undo this: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name: string) =>
@@ -217,8 +218,8 @@ export const english = {
         ? "1 file stays, because it changed meanwhile"
         : `${count} files stay, because they changed meanwhile`,
   },
-  everyoneReads: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
-  sinceMade: "when it was made",
+  publicAccess: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
+  notVerifiedYet: "when it was made",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
   memberships: {
     voter: "is a voter",
@@ -227,13 +228,13 @@ export const english = {
     removed: "is removed",
   },
   clientStates: { active: "active", disabled: "disabled" },
-  drains: "gives its replicas to others, and stays a member",
+  draining: "gives its replicas to others, and stays a member",
   drained: "has no replicas left, and stays a member",
-  heldUp: (node: string) => `${node} keeps replicas that no other node can take:`,
+  drainBlocked: (node: string) => `${node} keeps replicas that no other node can take:`,
   listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",
   cluster: {
-    led: (name: string, leader: string, term: number) => `${name}: ${leader} leads, term ${term}`,
+    withLeader: (name: string, leader: string, term: number) => `${name}: ${leader} leads, term ${term}`,
     leaderless: (name: string) => `${name}: no leader`,
     quorum: (up: number, voters: number, spare: number) =>
       `${up} of ${voters} voters up; ${spare === 0 ? "not one more may fail" : `${spare} more may fail`}`,
@@ -241,7 +242,7 @@ export const english = {
       `${up} of ${voters} voters up, ${needed} are needed: no file can be deposited or retrieved`,
     replicas: (files: number, present: number, wanted: number) =>
       `${files === 1 ? "1 file" : `${files} files`}, ${present} of ${wanted} replicas present`,
-    formerVersions: (count: number, size: string) =>
+    noncurrentVersions: (count: number, size: string) =>
       `${count === 1 ? "1 former version" : `${count} former versions`} of ${size}`,
     short: (count: number) => `${count} short of replicas`,
     atRisk: (count: number) => `${count} at risk with one replica left`,
@@ -249,17 +250,17 @@ export const english = {
     lost: (count: number) => `${count} lost`,
     counting: "files of nodes that went or came are still being counted",
     certificate: (day: string, node: string) => `the first certificate of the nodes ends on ${day}, that of ${node}`,
-    heldBack: (nodes: string) => `being upgraded: ${nodes} cannot follow the newer rules yet`,
+    upgradePending: (nodes: string) => `being upgraded: ${nodes} cannot follow the newer rules yet`,
   },
   noLeader: "there is no leader now",
 
   loggedIn: (clientId: string, endpoints: readonly string[], profile: string) =>
     `You are client ${clientId} at ${endpoints.join(", ")} (profile ${profile}).`,
-  secretKept: (file: string) => `The secret is in ${file}, which only you can read.`,
-  keepRecovery: (profile: string) =>
+  secretSaved: (file: string) => `The secret is in ${file}, which only you can read.`,
+  saveRecoveryHint: (profile: string) =>
     `Without this client's secret your files cannot be had back: deposito profile recovery ${profile} prints a line to keep elsewhere.`,
-  recoveryEnded: "Lines of deposito profile recovery from before have ended: keep a new one elsewhere.",
-  confirmForgetting: (profile: string) => `Forget the profile ${profile} all the same?`,
+  recoveryInvalidated: "Lines of deposito profile recovery from before have ended: keep a new one elsewhere.",
+  confirmProfileRemoval: (profile: string) => `Forget the profile ${profile} all the same?`,
   onlySecret: (clientId: string, files: number, size: string) =>
     `only the secret in this profile opens ${files === 1 ? "the file" : `the ${files} files`} (${size}) of client ${clientId}`,
   perhapsOnlySecret: (clientId: string) =>
@@ -271,20 +272,21 @@ export const english = {
     "deposito login URL --operator asks for the admin token; or get a client from an operator, and add --client-id",
   wrongToken: "this is not the admin token of the cluster; what was kept stays",
   wrongTokenHint: "it is adminToken in the configuration of each node, or DEPOSITO_ADMIN_TOKEN in its secrets",
-  renewToken: "deposito login --operator takes the new admin token",
-  wrongVariable: (name: string) => `${name} is set here, and is wrong: correct it, or unset it to use the profile`,
-  noneInUse: "no profile is in use",
-  noneInUseHint: (names: readonly string[]) => `deposito profile use NAME, which can be ${names.join(", ")}`,
-  namedProfile: (profile: string) => `Here DEPOSITO_PROFILE still says ${profile}: unset it`,
-  otherKept: (clientId: string, profile: string) => `Client ${clientId} is still there: --profile ${profile}`,
-  ask: { secret: "Secret of this client", adminToken: "Admin token of the cluster" },
-  benchBegins: (parallel: number, size: string, seconds: number) =>
+  renewTokenHint: "deposito login --operator takes the new admin token",
+  wrongVariableHint: (name: string) => `${name} is set here, and is wrong: correct it, or unset it to use the profile`,
+  noCurrentProfile: "no profile is in use",
+  noCurrentProfileHint: (names: readonly string[]) => `deposito profile use NAME, which can be ${names.join(", ")}`,
+  profileOverridden: (profile: string) => `Here DEPOSITO_PROFILE still says ${profile}: unset it`,
+  previousProfileRenamed: (clientId: string, profile: string) =>
+    `Client ${clientId} is still there: --profile ${profile}`,
+  questions: { secret: "Secret of this client", adminToken: "Admin token of the cluster" },
+  benchStarted: (parallel: number, size: string, seconds: number) =>
     `${parallel} at a time, ${size} each, ${seconds} s for each row`,
 
   interrupted: "interrupted",
   uploadPaused: (name: string) =>
     `what was sent of ${name} is kept by its node for a day: the same command goes on from there`,
-  partKept: (name: string, kept: string, size: string) =>
+  partialDownloadKept: (name: string, kept: string, size: string) =>
     `${kept} of ${size} are kept here for a day: the same command goes on with ${name} from there`,
   /** Why a connection failed, by the code that the system or the runtime gives. */
   reasons: {
@@ -305,17 +307,19 @@ export const english = {
     UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
     UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
   } as Readonly<Record<string, string>>,
-  cannotNow: (endpoint: string, reason: string) => `${endpoint} cannot do it now: ${reason}; trying on for a while`,
-  nextNode: (endpoint: string, reason: string) => `${endpoint} does not answer (${reason}); asking the next node`,
-  againSoon: (endpoint: string, reason: string) => `${endpoint} does not answer (${reason}); trying again for a while`,
-  badAuthority: (path: string, reason: string) => `${path} names no authority: ${reason}`,
+  retryingAfterRefusal: (endpoint: string, reason: string) =>
+    `${endpoint} cannot do it now: ${reason}; trying on for a while`,
+  tryingNextNode: (endpoint: string, reason: string) => `${endpoint} does not answer (${reason}); asking the next node`,
+  retryingSoon: (endpoint: string, reason: string) =>
+    `${endpoint} does not answer (${reason}); trying again for a while`,
+  invalidCaFile: (path: string, reason: string) => `${path} names no authority: ${reason}`,
   noCertificate: "it has no certificate in PEM",
-  noAnswer: (tried: string) => `no node answered: ${tried}`,
-  notHere: (path: string) => `${path} does not exist here`,
-  noneUnder: (prefix: string) => `there is no file under ${prefix}`,
-  noneAtAll: "nothing is deposited yet",
+  noResponse: (tried: string) => `no node answered: ${tried}`,
+  localPathNotFound: (path: string) => `${path} does not exist here`,
+  noFilesUnder: (prefix: string) => `there is no file under ${prefix}`,
+  noFilesAtAll: "nothing is deposited yet",
   everythingHint: "deposito get . retrieves everything",
-  noneUnderHint: "deposito ls shows what there is",
+  noFilesUnderHint: "deposito ls shows what there is",
   needsRecursive: (prefix: string) => `${prefix} stands for everything under it`,
   needsRecursiveHint: (prefix: string) => `deposito rm --recursive ${prefix}`,
   needsForce: (prefix: string, count: number, file?: string) =>
@@ -323,13 +327,13 @@ export const english = {
   clientNeedsForce: (client: string, files: number, size: string) =>
     `${client} has ${files === 1 ? "1 file" : `${files} files`}, ${size}, and there is no terminal to confirm on`,
   needsForceHint: "add --force if they shall go",
-  nothingCame: (name: string, size: string) => `nothing came from standard input, and ${name} has ${size}: it stays`,
-  nothingCameHint: (name: string) =>
+  emptyInput: (name: string, size: string) => `nothing came from standard input, and ${name} has ${size}: it stays`,
+  emptyInputHint: (name: string) =>
     `did the command before the pipe fail? deposito put /dev/null --name ${name} empties the file`,
-  linkEndsEarly: (time: string) => `the link ends with the key that you use, in ${time}`,
-  linkInClear: (url: string) =>
+  linkExpiresEarly: (time: string) => `the link ends with the key that you use, in ${time}`,
+  plaintextLink: (url: string) =>
     `the link would lead to ${url}, past the proxy that keeps connections to this cluster private`,
-  linkInClearHint: "an operator can name the proxy's own address for S3: s3.url in the configuration file",
+  plaintextLinkHint: "an operator can name the proxy's own address for S3: s3.url in the configuration file",
   notLoggedIn: "no cluster is known here",
   notLoggedInHint: "deposito login http://127.0.0.1:4001, or deposito dev for a cluster of your own",
   needsOperator: "this needs the admin token of the cluster",
@@ -337,9 +341,10 @@ export const english = {
   noProfile: (name: string) => `there is no profile ${name}`,
   noProfileHint: (names: readonly string[]) =>
     names.length === 0 ? "deposito login makes one" : `there are ${names.join(", ")}`,
-  cannotAsk: (variable: string) => `${variable} is not set, and there is no terminal to ask on`,
-  cannotAskHint: (variable: string) => `set ${variable}, or run this on a terminal`,
-  rotateAgain: "deposito profile rotate again: the last one got no answer, and a node may have the new secret already",
+  cannotPrompt: (variable: string) => `${variable} is not set, and there is no terminal to ask on`,
+  cannotPromptHint: (variable: string) => `set ${variable}, or run this on a terminal`,
+  rotateAgainHint:
+    "deposito profile rotate again: the last one got no answer, and a node may have the new secret already",
 
   /** What to do about a refusal, by its slug. */
   hints: {
@@ -368,20 +373,21 @@ export const english = {
 
   init: {
     machines: "Addresses of the machines, such as 10.0.0.1 10.0.0.2 10.0.0.3",
-    starter: "What starts the nodes?",
-    starters: {
+    serviceManager: "What starts the nodes?",
+    serviceManagers: {
       systemd: "systemd",
       compose: "Docker, with a compose file",
       none: "something else: only write the configuration",
     },
     noTerminal: "there is no terminal to ask on",
     startHint: (known: string) => `add --start, with one of ${known}`,
-    notHost: (host: string) => `${host} must be a host name or an IP address, without a port`,
-    everyAddress: "name the addresses at which others reach the machines",
-    twice: "each machine has one node: name it once",
-    howMany: "name three machines, or five: a majority of them must run. deposito node add brings others in later",
-    isThere: (paths: string) => `there already: ${paths}`,
-    isThereHint: "--out names another folder",
+    invalidHost: (host: string) => `${host} must be a host name or an IP address, without a port`,
+    wildcardAddress: "name the addresses at which others reach the machines",
+    duplicateHost: "each machine has one node: name it once",
+    invalidHostCount:
+      "name three machines, or five: a majority of them must run. deposito node add brings others in later",
+    filesExist: (paths: string) => `there already: ${paths}`,
+    filesExistHint: "--out names another folder",
     written: (folder: string, files: string) => `${folder} has ${files}.`,
     ports: (clients: string, nodes: number) =>
       `Let clients reach the ports ${clients} of each machine, and the machines each other's port ${nodes}.`,
@@ -400,24 +406,24 @@ export const english = {
   menu: {
     role: "Take part as",
     server: "server",
-    serverDoes: "keep files on this machine",
+    serverDescription: "keep files on this machine",
     client: "client",
-    clientDoes: "deposit and retrieve files",
+    clientDescription: "deposit and retrieve files",
     quit: "quit",
     port: "Port",
     portTaken: (port: number) => `Port ${port} or ${port + 100} is taken; choose another one`,
-    wholeNumber: (from: number, to: number) => `A whole number from ${from} to ${to}`,
+    integerRange: (from: number, to: number) => `A whole number from ${from} to ${to}`,
     starting: "Starting …",
     serving: (url: string) => `The server answers at ${url}. Ctrl-C stops it.`,
-    keeps: (folder: string, secrets: string) =>
+    dataLocation: (folder: string, secrets: string) =>
       `Its files and its log are in ${folder}; its secrets in ${secrets}, which only you can read.`,
-    onlyHere: (config: string) => `Only this machine can reach it. For others, change api.host in ${config}.`,
+    localOnly: (config: string) => `Only this machine can reach it. For others, change api.host in ${config}.`,
     stopping: "Stopping …",
-    serverEnded: (log: string) => `The server ended by itself; see ${log}`,
+    serverExited: (log: string) => `The server ended by itself; see ${log}`,
     host: "Host",
     clientId: "Client identifier, to reconnect (empty: a new client)",
-    usualClient: "Client identifier, to reconnect (-: a new client)",
-    notClientId: "It looks like 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
+    clientIdWithDefault: "Client identifier, to reconnect (-: a new client)",
+    invalidClientId: "It looks like 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
     newClient: (clientId: string) => `You are client ${clientId}. With this identifier you can come back.`,
     knownClient: (clientId: string) => `Welcome back, client ${clientId}.`,
     action: "What next?",
@@ -430,7 +436,7 @@ export const english = {
     name: "Name of the file",
     nameOrBack: "Name of the file (empty: back)",
     replicas: "Number of replicas",
-    facts: (size: string, sha256: string) => `Size ${size}, hash ${sha256}`,
+    sizeAndHash: (size: string, sha256: string) => `Size ${size}, hash ${sha256}`,
     overwrite: (path: string) => `${path} is here already. Replace it?`,
     nothing: "You have deposited nothing yet.",
     bye: "Bye.",

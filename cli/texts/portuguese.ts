@@ -1,4 +1,4 @@
-import { stateWords } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/state-words.ts";
 import type { Texts } from "./english.ts";
 
 const untrusted = "o certificado dele não é confiável aqui: --ca indica um arquivo com o da autoridade dele";
@@ -6,7 +6,7 @@ const untrusted = "o certificado dele não é confiável aqui: --ca indica um ar
 /** The same in Portuguese. */
 export const portuguese: Texts = {
   locale: "pt",
-  ...stateWords.pt,
+  ...stateLabels.pt,
   prompts: () => import("@inquirer/i18n/pt"),
   labels: { error: "erro:", hint: "dica:" },
 
@@ -22,25 +22,26 @@ export const portuguese: Texts = {
     copied: "copiado",
   },
   replicas: (count) => (count === 1 ? "1 réplica" : `${count} réplicas`),
-  replicasOf: (present, wanted) => `${present} de ${wanted} réplicas até agora`,
-  stillWaiting: (subject, seconds) => `${subject}: não terminou em ${seconds} s`,
-  stillWaitingHint: "continua; deposito status mostra o que falta, e o mesmo comando volta a esperar",
+  partialReplicas: (present, wanted) => `${present} de ${wanted} réplicas até agora`,
+  waitTimedOut: (subject, seconds) => `${subject}: não terminou em ${seconds} s`,
+  waitTimedOutHint: "continua; deposito status mostra o que falta, e o mesmo comando volta a esperar",
   wouldCopy: (size, nodes) => `copiaria ${size} para ${nodes}`,
   wouldFree: (size, nodes) => `liberaria ${size} em ${nodes}`,
   wouldChangeNothing: "não mudaria nada",
-  ofQuota: (used, quota) => `${used} da cota de ${quota} estão ocupados`,
-  byS3Versions: (size) => `${size} por versões não atuais do S3`,
+  quotaUsed: (used, quota) => `${used} da cota de ${quota} estão ocupados`,
+  usedByS3Versions: (size) => `${size} por versões não atuais do S3`,
   overQuotaHint:
     "deposito rm --forever apaga arquivos com as suas versões; um operador aumenta a cota com deposito client set --quota",
   noSpaceOrQuotaHint:
     "deposito rm --forever apaga arquivos com as suas versões; um operador pode aumentar a cota ou acrescentar um nó",
   findings: { same: "igual", different: "diferente", "not-deposited": "não depositado" },
-  checked: (same, different, missing, unsafe) =>
+  checkSummary: (same, different, missing, unsafe) =>
     `${same} iguais, ${different} diferentes, ${missing} não depositados${unsafe === 0 ? "" : `, ${unsafe} iguais mas não seguros`}`,
-  failedInAll: (count) => (count === 1 ? "isto falhou:" : `estes ${count} falharam:`),
+  failureSummary: (count) => (count === 1 ? "isto falhou:" : `estes ${count} falharam:`),
   would: { copy: "copiaria", recount: "mudaria as réplicas", remove: "removeria" },
-  synced: (copied, same) => `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} iguais`,
-  wouldSync: (copied, removed, same) => `copiaria ${copied} e removeria ${removed} arquivos; ${same} iguais`,
+  syncSummary: (copied, same) =>
+    `${copied === 1 ? "1 arquivo copiado" : `${copied} arquivos copiados`}, ${same} iguais`,
+  syncPlanSummary: (copied, removed, same) => `copiaria ${copied} e removeria ${removed} arquivos; ${same} iguais`,
   syncCounts: {
     removed: (count) => `${count} ${count === 1 ? "removido" : "removidos"}`,
     recounted: (count) => `${count} com outro número de réplicas`,
@@ -50,7 +51,8 @@ export const portuguese: Texts = {
     "esta chave só adiciona: arquivos inalterados mantêm sua idade para as regras, e --replicas não é registrado para eles",
   nothingDeleted: "nada foi apagado, porque nem tudo pôde ser lido ou copiado",
   noFiles: (paths) => `não há arquivos em ${paths}`,
-  ownLeftOut: (path) => `deixado de fora: ${path}, onde deposito guarda o que é seu; indicado por si mesmo, é incluído`,
+  appPathSkipped: (path) =>
+    `deixado de fora: ${path}, onde deposito guarda o que é seu; indicado por si mesmo, é incluído`,
   unfinishedUpload: "parte de um envio inacabado",
   remedies: {
     wait: "réplicas estão sendo feitas; veja de novo daqui a pouco",
@@ -113,7 +115,7 @@ export const portuguese: Texts = {
     folder: "pasta",
     ends: "termina",
     lastUsed: "último uso",
-    outOfReach: "fora de alcance",
+    unreachable: "fora de alcance",
     atRisk: "em risco",
     files: "arquivos",
     quota: "cota",
@@ -135,19 +137,19 @@ export const portuguese: Texts = {
   now: "agora",
   lockedUntil: (time) => `bloqueada até ${time}`,
   locked: "bloqueada",
-  held: "sob retenção legal",
-  staysLocked: (lock) => `fica como versão anterior, ${lock}`,
-  lockedStays: (what, lock) => `${what} fica, ${lock}`,
+  legalHold: "sob retenção legal",
+  keptAsLockedVersion: (lock) => `fica como versão anterior, ${lock}`,
+  lockedNotRemoved: (what, lock) => `${what} fica, ${lock}`,
   versionOf: (name, version) => `a versão ${version} de ${name}`,
-  laterCount: (replicas, age) => `${replicas} após ${age}`,
+  replicasAfterAge: (replicas, age) => `${replicas} após ${age}`,
   wouldDelete: (files, size) => `apagaria ${files} arquivos, ${size}`,
-  wouldRecount: (files, copied, freed) =>
+  wouldChangeReplicas: (files, copied, freed) =>
     `mudaria o número de réplicas de ${files} arquivos: cópias de ${copied}, ${freed} liberados`,
-  recounts: (files, copied, freed) =>
+  replicaChangeSummary: (files, copied, freed) =>
     `${files === 1 ? "1 arquivo muda" : `${files} arquivos mudam`} de número de réplicas: cópias de ${copied}, ${freed} liberados`,
   wouldKeepCount: (files) =>
     `${files} arquivos manteriam seu número de réplicas, que foi pedido ou é de antes de haver regras`,
-  wouldReach: (files) => `de ${files} arquivos, nenhum mudaria agora`,
+  wouldAffectNone: (files) => `de ${files} arquivos, nenhum mudaria agora`,
   wouldDeleteVersions: (count, size) =>
     `apagaria para sempre ${count === 1 ? "1 versão" : `${count} versões`}, ${size}`,
   wouldShortenVersions: (count) =>
@@ -159,7 +161,7 @@ export const portuguese: Texts = {
       ? "1m é 1 minuto; para 1 mês escreva 30d"
       : `${count}m são ${count} minutos; para ${count} meses escreva ${30 * count}d`,
   confirmRules: "Mudar as regras?",
-  versionsForever: (count) =>
+  versionsDeletedPermanently: (count) =>
     `${count === 1 ? "1 versão seria apagada" : `${count} versões seriam apagadas`} para sempre.`,
   wouldRevert: (name, version, replaced) =>
     `restauraria ${name} para a versão ${version}${replaced === undefined ? "" : `, substituindo a versão ${replaced}`}`,
@@ -173,24 +175,24 @@ export const portuguese: Texts = {
         ? "1 nome posterior sairia (um arquivo renomeado dentro da pasta volta ao seu nome; um novo ou movido de fora seria apagado, e ficaria no histórico)"
         : `${count} nomes posteriores sairiam (arquivos renomeados dentro da pasta voltam aos seus nomes; os novos ou movidos de fora seriam apagados, e ficariam no histórico)`,
   },
-  historyBegins: (time) =>
+  historyIncomplete: (time) =>
     `o histórico só é completo desde ${time}: podem faltar arquivos apagados antes, cujos nomes não se sabem`,
-  movedAndGone: (name, version) =>
+  movedVersionUnavailable: (name, version) =>
     `a versão ${version} de ${name} foi movida, e não está mais guardada no destino, ou esta chave não a alcança`,
   movedTo: (time, name) => `movido ${time} para ${name}`,
   restoredLater: (time) => `${time}, restaurado depois`,
-  unpublishAbove: (folder) => `deposito unpublish ${folder} encerra isso, com tudo o que há nela`,
-  unpublishedBelow: (folder) => `também deixou de ser pública  ${folder}`,
+  unpublishParentHint: (folder) => `deposito unpublish ${folder} encerra isso, com tudo o que há nela`,
+  unpublishedSubfolder: (folder) => `também deixou de ser pública  ${folder}`,
   stillPublic: (folder) => `${folder} continua pública`,
   nothingWasPublic: (folder) => `nada em ${folder} era público`,
-  noPublicName: (folder) => `${folder} não serve como nome público`,
-  noPublicNameHint: "acrescente --as NOME, com 3 a 63 letras minúsculas, dígitos, pontos e hifens",
+  invalidPublicName: (folder) => `${folder} não serve como nome público`,
+  invalidPublicNameHint: "acrescente --as NOME, com 3 a 63 letras minúsculas, dígitos, pontos e hifens",
   keepVersionsHint: (folder) => `uma regra as guarda: deposito rule set ${folder} --versions 7d`,
   versionsAreKeptHint: (name) => `deposito history ${name} mostra o que está guardado; já vale uma regra para versões`,
   seeRulesHint:
     "versões só são guardadas onde uma regra o diz; com o segredo do próprio cliente, deposito rule ls lista as regras",
-  noRevertOfFile: "este nó é antigo demais para restaurar um só arquivo a um momento",
-  noRevertOfFileHint: (name) => `deposito history ${name} lista as versões dele, e --to recebe uma`,
+  fileRevertUnsupported: "este nó é antigo demais para restaurar um só arquivo a um momento",
+  revertToVersionHint: (name) => `deposito history ${name} lista as versões dele, e --to recebe uma`,
   confirmRevert: "Restaurar? Os arquivos posteriores são apagados, e ficam no histórico.",
   undoRevert: (name, time) => `para desfazer: deposito revert ${name} --as-of ${time}`,
   revertsFolderOnly: (name) =>
@@ -214,14 +216,14 @@ export const portuguese: Texts = {
         ? "1 arquivo fica, porque mudou nesse meio-tempo"
         : `${count} arquivos ficam, porque mudaram nesse meio-tempo`,
   },
-  everyoneReads: {
+  publicAccess: {
     title: "público",
     all: "todos os arquivos",
     some: "alguns arquivos",
     none: "nenhum arquivo",
     list: "a lista de nomes",
   },
-  sinceMade: "quando foi feita",
+  notVerifiedYet: "quando foi feita",
   roles: { leader: "líder", voter: "votante", storage: "armazenamento", learner: "aprendiz" },
   memberships: {
     voter: "é votante",
@@ -230,13 +232,13 @@ export const portuguese: Texts = {
     removed: "foi removido",
   },
   clientStates: { active: "ativo", disabled: "desativado" },
-  drains: "passa suas réplicas a outros, e continua membro",
+  draining: "passa suas réplicas a outros, e continua membro",
   drained: "não tem mais réplicas, e continua membro",
-  heldUp: (node) => `${node} guarda réplicas que nenhum outro nó pode receber:`,
+  drainBlocked: (node) => `${node} guarda réplicas que nenhum outro nó pode receber:`,
   listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros, e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",
   cluster: {
-    led: (name, leader, term) => `${name}: ${leader} lidera, mandato ${term}`,
+    withLeader: (name, leader, term) => `${name}: ${leader} lidera, mandato ${term}`,
     leaderless: (name) => `${name}: sem líder`,
     quorum: (up, voters, spare) =>
       `${up} de ${voters} votantes ativos; ${spare === 0 ? "nenhum outro pode falhar" : `mais ${spare} podem falhar`}`,
@@ -244,24 +246,26 @@ export const portuguese: Texts = {
       `${up} de ${voters} votantes ativos, são necessários ${needed}: nenhum arquivo pode ser depositado ou recuperado`,
     replicas: (files, present, wanted) =>
       `${files === 1 ? "1 arquivo" : `${files} arquivos`}, ${present} de ${wanted} réplicas presentes`,
-    formerVersions: (count, size) => `${count === 1 ? "1 versão anterior" : `${count} versões anteriores`} de ${size}`,
+    noncurrentVersions: (count, size) =>
+      `${count === 1 ? "1 versão anterior" : `${count} versões anteriores`} de ${size}`,
     short: (count) => `${count} com réplicas faltando`,
     atRisk: (count) => `${count} em risco, com uma só réplica`,
     unreadable: (count) => `${count} sem leitura possível agora`,
     lost: (count) => (count === 1 ? "1 perdido" : `${count} perdidos`),
     counting: "arquivos de nós que saíram ou voltaram ainda estão sendo contados",
     certificate: (day, node) => `o primeiro certificado dos nós termina em ${day}, o de ${node}`,
-    heldBack: (nodes) => `em atualização: ${nodes} ainda não pode seguir as regras mais novas`,
+    upgradePending: (nodes) => `em atualização: ${nodes} ainda não pode seguir as regras mais novas`,
   },
   noLeader: "não há líder agora",
 
   loggedIn: (clientId, endpoints, profile) =>
     `Você é o cliente ${clientId} em ${endpoints.join(", ")} (perfil ${profile}).`,
-  secretKept: (file) => `O segredo está em ${file}, que só você pode ler.`,
-  keepRecovery: (profile) =>
+  secretSaved: (file) => `O segredo está em ${file}, que só você pode ler.`,
+  saveRecoveryHint: (profile) =>
     `Sem o segredo deste cliente seus arquivos não voltam: deposito profile recovery ${profile} mostra uma linha para guardar em outro lugar.`,
-  recoveryEnded: "As linhas anteriores de deposito profile recovery não valem mais: guarde uma nova em outro lugar.",
-  confirmForgetting: (profile) => `Esquecer o perfil ${profile} mesmo assim?`,
+  recoveryInvalidated:
+    "As linhas anteriores de deposito profile recovery não valem mais: guarde uma nova em outro lugar.",
+  confirmProfileRemoval: (profile) => `Esquecer o perfil ${profile} mesmo assim?`,
   onlySecret: (clientId, files, size) =>
     `só o segredo neste perfil abre ${files === 1 ? "o arquivo" : `os ${files} arquivos`} (${size}) do cliente ${clientId}`,
   perhapsOnlySecret: (clientId) =>
@@ -273,19 +277,19 @@ export const portuguese: Texts = {
     "deposito login URL --operator pede o token de administração; ou peça um cliente a um operador, e acrescente --client-id",
   wrongToken: "este não é o token de administração do cluster; o que estava guardado fica",
   wrongTokenHint: "é adminToken na configuração de cada nó, ou DEPOSITO_ADMIN_TOKEN nos segredos dele",
-  renewToken: "deposito login --operator recebe o novo token de administração",
-  wrongVariable: (name) => `${name} está definida aqui, e errada: corrija-a, ou remova-a para usar o perfil`,
-  noneInUse: "nenhum perfil está em uso",
-  noneInUseHint: (names) => `deposito profile use NOME, que pode ser ${names.join(", ")}`,
-  namedProfile: (profile) => `Aqui DEPOSITO_PROFILE ainda diz ${profile}: remova a variável`,
-  otherKept: (clientId, profile) => `O cliente ${clientId} continua em --profile ${profile}`,
-  ask: { secret: "Segredo deste cliente", adminToken: "Token de administração do cluster" },
-  benchBegins: (parallel, size, seconds) => `${parallel} de cada vez, ${size} cada, ${seconds} s por linha`,
+  renewTokenHint: "deposito login --operator recebe o novo token de administração",
+  wrongVariableHint: (name) => `${name} está definida aqui, e errada: corrija-a, ou remova-a para usar o perfil`,
+  noCurrentProfile: "nenhum perfil está em uso",
+  noCurrentProfileHint: (names) => `deposito profile use NOME, que pode ser ${names.join(", ")}`,
+  profileOverridden: (profile) => `Aqui DEPOSITO_PROFILE ainda diz ${profile}: remova a variável`,
+  previousProfileRenamed: (clientId, profile) => `O cliente ${clientId} continua em --profile ${profile}`,
+  questions: { secret: "Segredo deste cliente", adminToken: "Token de administração do cluster" },
+  benchStarted: (parallel, size, seconds) => `${parallel} de cada vez, ${size} cada, ${seconds} s por linha`,
 
   interrupted: "interrompido",
   uploadPaused: (name) =>
     `o que foi enviado de ${name} fica guardado no seu nó por um dia: o mesmo comando continua a partir daí`,
-  partKept: (name, kept, size) =>
+  partialDownloadKept: (name, kept, size) =>
     `${kept} de ${size} ficam guardados aqui por um dia: o mesmo comando continua ${name} a partir daí`,
   reasons: {
     ECONNREFUSED: "conexão recusada",
@@ -305,17 +309,17 @@ export const portuguese: Texts = {
     UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
     UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
   },
-  cannotNow: (endpoint, reason) => `${endpoint} não pode agora: ${reason}; tentando mais um pouco`,
-  nextNode: (endpoint, reason) => `${endpoint} não responde (${reason}); perguntando ao próximo nó`,
-  againSoon: (endpoint, reason) => `${endpoint} não responde (${reason}); tentando de novo por um tempo`,
-  badAuthority: (path, reason) => `${path} não indica uma autoridade: ${reason}`,
+  retryingAfterRefusal: (endpoint, reason) => `${endpoint} não pode agora: ${reason}; tentando mais um pouco`,
+  tryingNextNode: (endpoint, reason) => `${endpoint} não responde (${reason}); perguntando ao próximo nó`,
+  retryingSoon: (endpoint, reason) => `${endpoint} não responde (${reason}); tentando de novo por um tempo`,
+  invalidCaFile: (path, reason) => `${path} não indica uma autoridade: ${reason}`,
   noCertificate: "não há nele um certificado em PEM",
-  noAnswer: (tried) => `nenhum nó respondeu: ${tried}`,
-  notHere: (path) => `${path} não existe aqui`,
-  noneUnder: (prefix) => `não há arquivo em ${prefix}`,
-  noneAtAll: "nada foi depositado ainda",
+  noResponse: (tried) => `nenhum nó respondeu: ${tried}`,
+  localPathNotFound: (path) => `${path} não existe aqui`,
+  noFilesUnder: (prefix) => `não há arquivo em ${prefix}`,
+  noFilesAtAll: "nada foi depositado ainda",
   everythingHint: "deposito get . recupera tudo",
-  noneUnderHint: "deposito ls mostra o que há",
+  noFilesUnderHint: "deposito ls mostra o que há",
   needsRecursive: (prefix) => `${prefix} representa tudo o que está abaixo`,
   needsRecursiveHint: (prefix) => `deposito rm --recursive ${prefix}`,
   needsForce: (prefix, count, file) =>
@@ -323,20 +327,20 @@ export const portuguese: Texts = {
   clientNeedsForce: (client, files, size) =>
     `${client} tem ${files === 1 ? "1 arquivo" : `${files} arquivos`}, ${size}, e aqui não há a quem perguntar`,
   needsForceHint: "acrescente --force se devem ser removidos",
-  nothingCame: (name, size) => `nada veio da entrada padrão, e ${name} tem ${size}: fica como está`,
-  nothingCameHint: (name) => `o comando antes do pipe falhou? deposito put /dev/null --name ${name} esvazia o arquivo`,
-  linkEndsEarly: (time) => `o link termina com a chave que você usa, em ${time}`,
-  linkInClear: (url) => `o link levaria a ${url}, por fora do proxy que protege as conexões com este cluster`,
-  linkInClearHint: "um operador pode indicar o endereço do proxy para S3: s3.url no arquivo de configuração",
+  emptyInput: (name, size) => `nada veio da entrada padrão, e ${name} tem ${size}: fica como está`,
+  emptyInputHint: (name) => `o comando antes do pipe falhou? deposito put /dev/null --name ${name} esvazia o arquivo`,
+  linkExpiresEarly: (time) => `o link termina com a chave que você usa, em ${time}`,
+  plaintextLink: (url) => `o link levaria a ${url}, por fora do proxy que protege as conexões com este cluster`,
+  plaintextLinkHint: "um operador pode indicar o endereço do proxy para S3: s3.url no arquivo de configuração",
   notLoggedIn: "nenhum cluster é conhecido aqui",
   notLoggedInHint: "deposito login http://127.0.0.1:4001, ou deposito dev para um cluster seu",
   needsOperator: "isto precisa do token de administração do cluster",
   needsOperatorHint: "defina DEPOSITO_ADMIN_TOKEN, ou guarde-o com deposito login --operator",
   noProfile: (name) => `não há perfil ${name}`,
   noProfileHint: (names) => (names.length === 0 ? "deposito login cria um" : `há ${names.join(", ")}`),
-  cannotAsk: (variable) => `${variable} não está definida, e aqui não há a quem perguntar`,
-  cannotAskHint: (variable) => `defina ${variable}, ou execute num terminal`,
-  rotateAgain: "deposito profile rotate de novo: o último ficou sem resposta, e um nó já pode ter o novo segredo",
+  cannotPrompt: (variable) => `${variable} não está definida, e aqui não há a quem perguntar`,
+  cannotPromptHint: (variable) => `defina ${variable}, ou execute num terminal`,
+  rotateAgainHint: "deposito profile rotate de novo: o último ficou sem resposta, e um nó já pode ter o novo segredo",
 
   hints: {
     unreachable: "o endereço está certo, e há um nó em execução? deposito profile show mostra os endereços",
@@ -365,20 +369,21 @@ export const portuguese: Texts = {
 
   init: {
     machines: "Endereços das máquinas, como 10.0.0.1 10.0.0.2 10.0.0.3",
-    starter: "O que inicia os nós?",
-    starters: {
+    serviceManager: "O que inicia os nós?",
+    serviceManagers: {
       systemd: "systemd",
       compose: "Docker, com um arquivo compose",
       none: "outra coisa: escrever só a configuração",
     },
     noTerminal: "não há terminal para perguntar",
     startHint: (known) => `acrescente --start, com um de ${known}`,
-    notHost: (host) => `${host} precisa ser um nome de host ou um endereço IP, sem porta`,
-    everyAddress: "dê os endereços em que os outros alcançam as máquinas",
-    twice: "cada máquina tem um nó: dê o nome dela uma vez",
-    howMany: "dê três máquinas, ou cinco: a maioria delas precisa funcionar. deposito node add traz outras depois",
-    isThere: (paths) => `já existe: ${paths}`,
-    isThereHint: "--out dá outra pasta",
+    invalidHost: (host) => `${host} precisa ser um nome de host ou um endereço IP, sem porta`,
+    wildcardAddress: "dê os endereços em que os outros alcançam as máquinas",
+    duplicateHost: "cada máquina tem um nó: dê o nome dela uma vez",
+    invalidHostCount:
+      "dê três máquinas, ou cinco: a maioria delas precisa funcionar. deposito node add traz outras depois",
+    filesExist: (paths) => `já existe: ${paths}`,
+    filesExistHint: "--out dá outra pasta",
     written: (folder, files) => `${folder} tem ${files}.`,
     ports: (clients, nodes) =>
       `Deixe os clientes alcançarem as portas ${clients} de cada máquina, e as máquinas a porta ${nodes} umas das outras.`,
@@ -397,24 +402,24 @@ export const portuguese: Texts = {
   menu: {
     role: "Participar como",
     server: "servidor",
-    serverDoes: "guardar arquivos nesta máquina",
+    serverDescription: "guardar arquivos nesta máquina",
     client: "cliente",
-    clientDoes: "depositar e recuperar arquivos",
+    clientDescription: "depositar e recuperar arquivos",
     quit: "sair",
     port: "Porta",
     portTaken: (port) => `A porta ${port} ou ${port + 100} está ocupada; escolha outra`,
-    wholeNumber: (from, to) => `Um número inteiro de ${from} a ${to}`,
+    integerRange: (from, to) => `Um número inteiro de ${from} a ${to}`,
     starting: "Iniciando …",
     serving: (url) => `O servidor responde em ${url}. Ctrl-C o encerra.`,
-    keeps: (folder, secrets) =>
+    dataLocation: (folder, secrets) =>
       `Os arquivos e o log estão em ${folder}; os segredos em ${secrets}, que só você pode ler.`,
-    onlyHere: (config) => `Só esta máquina o alcança. Para outras, mude api.host em ${config}.`,
+    localOnly: (config) => `Só esta máquina o alcança. Para outras, mude api.host em ${config}.`,
     stopping: "Encerrando …",
-    serverEnded: (log) => `O servidor encerrou por si; veja ${log}`,
+    serverExited: (log) => `O servidor encerrou por si; veja ${log}`,
     host: "Host",
     clientId: "Identificador do cliente, para reconectar (vazio: novo cliente)",
-    usualClient: "Identificador do cliente, para reconectar (-: novo cliente)",
-    notClientId: "Ele se parece com 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
+    clientIdWithDefault: "Identificador do cliente, para reconectar (-: novo cliente)",
+    invalidClientId: "Ele se parece com 1b4e28ba-2fa1-4d11-883f-0016d3cca427",
     newClient: (clientId) => `Você é o cliente ${clientId}. Com este identificador você pode voltar.`,
     knownClient: (clientId) => `Bem-vindo de volta, cliente ${clientId}.`,
     action: "E agora?",
@@ -427,7 +432,7 @@ export const portuguese: Texts = {
     name: "Nome do arquivo",
     nameOrBack: "Nome do arquivo (vazio: voltar)",
     replicas: "Quantidade de réplicas",
-    facts: (size, sha256) => `Tamanho ${size}, hash ${sha256}`,
+    sizeAndHash: (size, sha256) => `Tamanho ${size}, hash ${sha256}`,
     overwrite: (path) => `${path} já está aqui. Substituir?`,
     nothing: "Você ainda não depositou nada.",
     bye: "Até logo.",

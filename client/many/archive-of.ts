@@ -1,14 +1,14 @@
 import type { PutOptions } from "../deposit.ts";
-import { type FileTerms, termFields, termNames } from "../file-terms.ts";
+import { type FileMetadata, metadataFields, metadataHeaderNames } from "../file-terms.ts";
 import { checkName } from "../names.ts";
-import { givenSha256, sha256Of } from "../sha256.ts";
+import { parseSha256, sha256Of } from "../sha256.ts";
 import { openSource, type Source } from "../source.ts";
 import { recordPrefix, sha256Keyword } from "../tar/digests.ts";
 import { paddingOf, type TarHeader } from "../tar/format.ts";
 import { TarHead, tarEnd } from "../tar/write.ts";
 
 /** A file to deposit among others; what it does not say is said for all. */
-export interface FileToPut extends FileTerms, Pick<PutOptions, "ifMatch" | "ifNoneMatch" | "sha256"> {
+export interface FileToPut extends FileMetadata, Pick<PutOptions, "ifMatch" | "ifNoneMatch" | "sha256"> {
   readonly name: string;
   readonly source: Source;
   /** The size of a stream or a function, if known: small ones travel together. */
@@ -35,43 +35,43 @@ export async function readSmall(file: FileToPut): Promise<SmallFile | undefined>
   // In an archive these would be other names, or folders.
   if (/^\/|\/$/.test(file.name) || sizeBytes > smallBytes || !isRepeatable) return undefined;
   const bytes = opened.bytes ?? (await readAll(opened.open(), sizeBytes));
-  return { name: file.name, file, bytes, sha256: givenSha256(file.sha256) ?? sha256Of(bytes) };
+  return { name: file.name, file, bytes, sha256: parseSha256(file.sha256) ?? sha256Of(bytes) };
 }
 
-async function readAll(pieces: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {
+async function readAll(chunks: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = new Uint8Array(sizeBytes);
   let count = 0;
-  for await (const piece of pieces) {
-    if (count + piece.length <= sizeBytes) bytes.set(piece, count);
-    count += piece.length;
+  for await (const chunk of chunks) {
+    if (count + chunk.length <= sizeBytes) bytes.set(chunk, count);
+    count += chunk.length;
   }
   if (count === sizeBytes) return bytes;
   throw new RangeError(`size: ${sizeBytes} bytes were announced, and the source has ${count}`);
 }
 
 /** The archive that deposits the files, with what each says of itself or `common` of all. */
-export function archiveOf(files: readonly SmallFile[], common: FileTerms): Uint8Array<ArrayBuffer> {
+export function buildArchive(files: readonly SmallFile[], common: FileMetadata): Uint8Array<ArrayBuffer> {
   const entries = files.map(({ name, file, bytes, sha256 }) => {
     const records = recordsOf(file, common).set(sha256Keyword, sha256);
-    const { modifiedMs, mode } = ownFactsIn(records);
+    const { modifiedMs, mode } = extractFsAttributes(records);
     const head = new TarHead({ name, sizeBytes: bytes.length, modifiedMs, mode, records });
     return { head, bytes, sizeBytes: head.sizeBytes + bytes.length + paddingOf(bytes.length) };
   });
   const archive = new Uint8Array(entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, tarEnd.length));
-  let at = 0;
+  let offset = 0;
   for (const { head, bytes, sizeBytes } of entries) {
-    head.writeTo(archive, at);
-    archive.set(bytes, at + head.sizeBytes);
-    at += sizeBytes;
+    head.writeTo(archive, offset);
+    archive.set(bytes, offset + head.sizeBytes);
+    offset += sizeBytes;
   }
   return archive;
 }
 
 /** The entry itself says when a file was changed, from 1970 on, and its permissions; one without a mode says neither. */
-function ownFactsIn(records: Map<string, string>): Pick<TarHeader, "modifiedMs" | "mode"> {
+function extractFsAttributes(records: Map<string, string>): Pick<TarHeader, "modifiedMs" | "mode"> {
   const [time, permissions] = [
-    `${recordPrefix}${termFields.sourceModifiedAt}`,
-    `${recordPrefix}${termFields.sourceMode}`,
+    `${recordPrefix}${metadataHeaderNames.sourceModifiedAt}`,
+    `${recordPrefix}${metadataHeaderNames.sourceMode}`,
   ];
   const modifiedMs = Date.parse(records.get(time) ?? "");
   const mode = Number.parseInt(/^[0-7]{4}$/.exec(records.get(permissions) ?? "")?.[0] ?? "0", 8);
@@ -81,13 +81,13 @@ function ownFactsIn(records: Map<string, string>): Pick<TarHeader, "modifiedMs" 
   return { modifiedMs, mode };
 }
 
-function recordsOf(file: FileToPut, common: FileTerms): Map<string, string> {
+function recordsOf(file: FileToPut, common: FileMetadata): Map<string, string> {
   const records = new Map<string, string>();
-  const say = (field: string, value: string | number | undefined) => {
+  const addRecord = (field: string, value: string | number | undefined) => {
     if (value !== undefined) records.set(`${recordPrefix}${field}`, String(value));
   };
-  for (const name of termNames) say(termFields[name], file[name] ?? common[name]);
-  say("If-Match", file.ifMatch);
-  say("If-None-Match", file.ifNoneMatch);
+  for (const name of metadataFields) addRecord(metadataHeaderNames[name], file[name] ?? common[name]);
+  addRecord("If-Match", file.ifMatch);
+  addRecord("If-None-Match", file.ifNoneMatch);
   return records;
 }

@@ -1,10 +1,10 @@
 import { type Connection, readJson } from "../connection.ts";
-import type { ChangeResult, ChangesAnswer } from "../many-wire.ts";
-import { digestField, sha256Of } from "../sha256.ts";
+import type { ChangeResult, ChangesResponse } from "../many-wire.ts";
+import { digestHeader, sha256Of } from "../sha256.ts";
 import type { EditRequest, FileRecordJson } from "../wire.ts";
-import { inGroups, type Many, resultsOf } from "./in-groups.ts";
-import { type FailedFile, isUnknownRoute, orFailed, resultOf } from "./results.ts";
-import { untilDecided } from "./until-decided.ts";
+import { inBatches, type Many, runBatches } from "./in-groups.ts";
+import { type FailedFile, isUnknownRoute, orFailed, toFileResult } from "./results.ts";
+import { retryBatch } from "./until-decided.ts";
 
 export interface EditOptions {
   /** `etag` of the record: only if the file still has these bytes; or `"v<version>"`: only if nothing has changed. */
@@ -49,9 +49,9 @@ interface ChangeJson extends FileToRemove {
   readonly deposit?: object;
 }
 
-const group = { most: 1000, mostBytes: 1024 * 1024 };
-const groupsAtOnce = 2;
-const singlesAtOnce = 16;
+const batchLimits = { maxItems: 1000, maxBytes: 1024 * 1024 };
+const concurrentBatches = 2;
+const fallbackConcurrency = 16;
 
 /** Results in the order of `changes`. @throws {DepositoProblem} what is refused for all */
 export async function changeFiles(
@@ -60,25 +60,25 @@ export async function changeFiles(
   signal: AbortSignal | undefined,
   prefer?: "return=minimal",
 ): Promise<readonly (ChangeResult | FailedFile)[]> {
-  return await untilDecided(connection, changes, signal, async (some, key) => {
+  return await retryBatch(connection, changes, signal, async (batch, key) => {
     // A damaged name would change or remove another file.
-    const body = JSON.stringify({ changes: some });
+    const body = JSON.stringify({ changes: batch });
     const headers = {
       prefer,
       "idempotency-key": key,
       "content-type": "application/json",
-      "content-digest": digestField(sha256Of(new TextEncoder().encode(body))),
+      "content-digest": digestHeader(sha256Of(new TextEncoder().encode(body))),
     };
-    const ask = { method: "POST", path: "/v1/changes", headers, body: async () => body, signal };
-    return await connection.ask(ask, async (open) => {
-      const { results } = await readJson<ChangesAnswer>(open, { results: "list" });
-      return { endpoint: open.endpoint, answers: results.map((result) => resultOf(result, open.endpoint)) };
+    const request = { method: "POST", path: "/v1/changes", headers, body: async () => body, signal };
+    return await connection.request(request, async (open) => {
+      const { results } = await readJson<ChangesResponse>(open, { results: "list" });
+      return { endpoint: open.endpoint, results: results.map((result) => toFileResult(result, open.endpoint)) };
     });
   });
 }
 
 /** The calls for single files, by which it is done with nodes of earlier releases. */
-export interface SingleChanges {
+export interface SingleFileChanges {
   edit(name: string, change: EditRequest, options: EditOptions): Promise<FileRecordJson>;
   remove(name: string, options: Pick<EditOptions, "ifMatch" | "signal">): Promise<void>;
 }
@@ -92,36 +92,36 @@ interface ChangesOptions<File, Result> {
 }
 
 /** Changes of one kind to many files, together as far as the nodes know that. */
-export class ManyChanges<File extends FileToRemove, Result extends object> {
+export class BatchChanges<File extends FileToRemove, Result extends object> {
   readonly #options: ChangesOptions<File, Result>;
-  #isTogether = true;
+  #supportsBatch = true;
 
   private constructor(options: ChangesOptions<File, Result>) {
     this.#options = options;
   }
 
-  static edits(connection: Connection, singly: SingleChanges, signal: AbortSignal | undefined) {
-    return new ManyChanges<FileToEdit, FileRecordJson>({
+  static edits(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
+    return new BatchChanges<FileToEdit, FileRecordJson>({
       connection,
       signal,
       jsonOf: ({ name, ifMatch, change }) => ({ name, ifMatch, edit: change }),
-      changeOne: ({ name, ifMatch, change }) => singly.edit(name, change, { ifMatch, signal }),
+      changeOne: ({ name, ifMatch, change }) => fallback.edit(name, change, { ifMatch, signal }),
     });
   }
 
   /** Edits whose caller needs no records. */
-  static moves(connection: Connection, singly: SingleChanges, signal: AbortSignal | undefined) {
-    const edits = ManyChanges.edits(connection, singly, signal).#options;
-    return new ManyChanges<FileToEdit, Moved>({ ...edits, prefer: "return=minimal" });
+  static moves(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
+    const edits = BatchChanges.edits(connection, fallback, signal).#options;
+    return new BatchChanges<FileToEdit, Moved>({ ...edits, prefer: "return=minimal" });
   }
 
-  static removals(connection: Connection, singly: SingleChanges, signal: AbortSignal | undefined) {
-    return new ManyChanges<FileToRemove, Removal>({
+  static removals(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
+    return new BatchChanges<FileToRemove, Removal>({
       connection,
       signal,
       jsonOf: ({ name, ifMatch }) => ({ name, ifMatch, remove: true }),
       changeOne: async ({ name, ifMatch }) => {
-        await singly.remove(name, { ifMatch, signal });
+        await fallback.remove(name, { ifMatch, signal });
         return { name, outcome: "removed" };
       },
     });
@@ -134,8 +134,8 @@ export class ManyChanges<File extends FileToRemove, Result extends object> {
       const { name, edit } = this.#options.jsonOf(file);
       return edit?.name === undefined ? [name] : [name, edit.name];
     };
-    const groups = inGroups(files, { ...group, bytesOf, namesOf });
-    return resultsOf(groups, { atOnce: groupsAtOnce, namesOf }, (some) => this.change(some));
+    const batches = inBatches(files, { ...batchLimits, bytesOf, namesOf });
+    return runBatches(batches, { concurrency: concurrentBatches, namesOf }, (batch) => this.change(batch));
   }
 
   /** Results in the order of `files`, which are few enough for one request. */
@@ -143,16 +143,16 @@ export class ManyChanges<File extends FileToRemove, Result extends object> {
     const { connection, signal, prefer, jsonOf, changeOne } = this.#options;
     try {
       // What a node answers to a change of this kind.
-      if (this.#isTogether)
+      if (this.#supportsBatch)
         return (await changeFiles(connection, files.map(jsonOf), signal, prefer)) as readonly (Result | FailedFile)[];
     } catch (error) {
       signal?.throwIfAborted();
       if (!isUnknownRoute(error)) return files.map(({ name }) => ({ name, error: error as Error }));
-      this.#isTogether = false;
+      this.#supportsBatch = false;
     }
     const results: (Result | FailedFile)[] = [];
-    for (let at = 0; at < files.length; at += singlesAtOnce) {
-      const next = files.slice(at, at + singlesAtOnce);
+    for (let index = 0; index < files.length; index += fallbackConcurrency) {
+      const next = files.slice(index, index + fallbackConcurrency);
       results.push(...(await Promise.all(next.map((file) => orFailed(file.name, signal, () => changeOne(file))))));
     }
     return results;

@@ -1,9 +1,9 @@
-import type { Connection, OpenAnswer } from "../connection.ts";
+import type { Connection, OpenResponse } from "../connection.ts";
 import { NodesUnreachable } from "../errors.ts";
 import { sha256Of } from "../sha256.ts";
 import { sha256Keyword } from "../tar/digests.ts";
 import { TarReader } from "../tar/read.ts";
-import { inGroups, type Many, resultsOf } from "./in-groups.ts";
+import { inBatches, type Many, runBatches } from "./in-groups.ts";
 import { type FailedFile, isUnknownRoute, orFailed } from "./results.ts";
 
 /** As a record has it. */
@@ -13,37 +13,37 @@ export interface FileToGet {
 }
 
 /** All bytes of a file, verified. */
-export interface WholeFile {
+export interface DownloadedFile {
   readonly name: string;
   readonly bytes: Uint8Array;
   readonly sha256: string;
 }
 
-export type GetResult = WholeFile | FailedFile;
+export type GetResult = DownloadedFile | FailedFile;
 
-const group = { most: 1000, mostBytes: 4 * 1024 * 1024 };
-const groupsAtOnce = 2;
-const singlesAtOnce = 8;
+const batchLimits = { maxItems: 1000, maxBytes: 4 * 1024 * 1024 };
+const concurrentBatches = 2;
+const fallbackConcurrency = 8;
 
 /** Retrieves many small files together. One that does not come, or comes damaged, is asked for by itself, which tells why. */
 export async function* getMany(
   connection: Connection,
   files: Many<FileToGet>,
   signal: AbortSignal | undefined,
-  getOne: (name: string) => Promise<WholeFile>,
+  getOne: (name: string) => Promise<DownloadedFile>,
 ): AsyncGenerator<GetResult, void, undefined> {
-  const gets = new ManyGets(connection, signal);
-  const groups = inGroups(files, { ...group, bytesOf: ({ size }) => size });
-  yield* resultsOf(groups, { atOnce: groupsAtOnce }, async (some) => {
-    const names = some.map(({ name }) => name);
-    const together = names.length < 2 ? new Map() : await orFailed("", signal, () => gets.getTogether(names));
-    if ("error" in together) return names.map((name) => ({ name, error: together.error }));
-    const found = new Map<string, GetResult>(together);
+  const gets = new BatchGets(connection, signal);
+  const batches = inBatches(files, { ...batchLimits, bytesOf: ({ size }) => size });
+  yield* runBatches(batches, { concurrency: concurrentBatches }, async (batch) => {
+    const names = batch.map(({ name }) => name);
+    const fetched = names.length < 2 ? new Map() : await orFailed("", signal, () => gets.getBatch(names));
+    if ("error" in fetched) return names.map((name) => ({ name, error: fetched.error }));
+    const found = new Map<string, GetResult>(fetched);
     const missing = names.filter((name) => !found.has(name));
-    for (let at = 0; at < missing.length; at += singlesAtOnce)
+    for (let index = 0; index < missing.length; index += fallbackConcurrency)
       await Promise.all(
         missing
-          .slice(at, at + singlesAtOnce)
+          .slice(index, index + fallbackConcurrency)
           .map(async (name) => found.set(name, await orFailed(name, signal, () => getOne(name)))),
       );
     return names.flatMap((name) => found.get(name) ?? []);
@@ -51,10 +51,10 @@ export async function* getMany(
 }
 
 /** Requests for many files each, as long as the nodes know them. */
-export class ManyGets {
+export class BatchGets {
   readonly #connection: Connection;
   readonly #signal: AbortSignal | undefined;
-  #isTogether = true;
+  #supportsBatch = true;
 
   constructor(connection: Connection, signal: AbortSignal | undefined) {
     this.#connection = connection;
@@ -62,38 +62,38 @@ export class ManyGets {
   }
 
   /** Those that come together, by their names. @throws {NodesUnreachable} where no node has answered */
-  async getTogether(names: readonly string[]): Promise<ReadonlyMap<string, WholeFile>> {
-    if (!this.#isTogether) return new Map();
-    let isAnswered = false;
-    const onAnswer = () => {
-      isAnswered = true;
+  async getBatch(names: readonly string[]): Promise<ReadonlyMap<string, DownloadedFile>> {
+    if (!this.#supportsBatch) return new Map();
+    let hasResponded = false;
+    const onResponse = () => {
+      hasResponded = true;
     };
     try {
-      const files = await retrieveTogether(this.#connection, names, this.#signal, onAnswer);
+      const files = await fetchArchive(this.#connection, names, this.#signal, onResponse);
       return new Map(files.map((file) => [file.name, file]));
     } catch (error) {
       this.#signal?.throwIfAborted();
-      if (error instanceof NodesUnreachable && !isAnswered) throw error;
-      if (isUnknownRoute(error)) this.#isTogether = false;
+      if (error instanceof NodesUnreachable && !hasResponded) throw error;
+      if (isUnknownRoute(error)) this.#supportsBatch = false;
       return new Map();
     }
   }
 }
 
-function retrieveTogether(
+function fetchArchive(
   connection: Connection,
   names: readonly string[],
   signal: AbortSignal | undefined,
-  onAnswer: () => void,
-): Promise<readonly WholeFile[]> {
+  onResponse: () => void,
+): Promise<readonly DownloadedFile[]> {
   const path = "/v1/archive/selection?checked=true";
-  return connection.ask({ method: "POST", path, json: { names }, signal }, async (open) => {
-    onAnswer();
-    const reader = new TarReader(piecesOf(open));
-    const files: WholeFile[] = [];
+  return connection.request({ method: "POST", path, json: { names }, signal }, async (open) => {
+    onResponse();
+    const reader = new TarReader(readChunks(open));
+    const files: DownloadedFile[] = [];
     for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
-      if (entry.sizeBytes > group.mostBytes) continue; // it was small when it was listed
-      const bytes = await reader.whole();
+      if (entry.sizeBytes > batchLimits.maxBytes) continue; // it was small when it was listed
+      const bytes = await reader.readAll();
       const sha256 = sha256Of(bytes);
       if (entry.records.get(sha256Keyword) === sha256) files.push({ name: entry.name, bytes, sha256 });
     }
@@ -101,12 +101,12 @@ function retrieveTogether(
   });
 }
 
-async function* piecesOf({ answer, onMoved }: OpenAnswer): AsyncGenerator<Uint8Array> {
-  const reader = answer.body?.getReader();
+async function* readChunks({ response, onActivity }: OpenResponse): AsyncGenerator<Uint8Array> {
+  const reader = response.body?.getReader();
   for (;;) {
     const { value } = (await reader?.read()) ?? {};
     if (value === undefined) return;
-    onMoved();
+    onActivity();
     yield value;
   }
 }

@@ -1,16 +1,16 @@
 import type { Connection } from "../connection.ts";
 import type { PutOptions } from "../deposit.ts";
-import { DigestMismatch, unexpectedAnswer } from "../errors.ts";
-import { type FileTerms, termHeaders, termsOf } from "../file-terms.ts";
+import { DigestMismatch, unexpectedResponse } from "../errors.ts";
+import { type FileMetadata, metadataHeaders, pickMetadata } from "../file-terms.ts";
 import type { ArchiveEnd, DepositedLine } from "../many-wire.ts";
 import type { DepositAnswerJson } from "../wire.ts";
-import { archiveOf, type FileToPut, readSmall, type SmallFile } from "./archive-of.ts";
+import { buildArchive, type FileToPut, readSmall, type SmallFile } from "./archive-of.ts";
 import { changeFiles } from "./change-many.ts";
-import { inGroups, type Many, resultsOf } from "./in-groups.ts";
-import { type FailedFile, isUnknownRoute, orFailed, resultOf } from "./results.ts";
-import { type ManyAnswers, untilDecided } from "./until-decided.ts";
+import { inBatches, type Many, runBatches } from "./in-groups.ts";
+import { type FailedFile, isUnknownRoute, orFailed, toFileResult } from "./results.ts";
+import { type BatchResponse, retryBatch } from "./until-decided.ts";
 
-export interface PutManyOptions extends FileTerms, Pick<PutOptions, "ifNoneMatch" | "signal"> {
+export interface PutManyOptions extends FileMetadata, Pick<PutOptions, "ifNoneMatch" | "signal"> {
   /** Whether a node is asked first which files it has: as long as it had some. Default: true. */
   readonly isAskedFirst?: boolean | undefined;
 }
@@ -18,23 +18,23 @@ export interface PutManyOptions extends FileTerms, Pick<PutOptions, "ifNoneMatch
 /** What a deposit of the file answers, or why it failed. */
 export type PutResult = DepositAnswerJson | FailedFile;
 
-const group = { most: 1000, mostBytes: 4 * 1024 * 1024 };
-const groupsAtOnce = 2;
+const batchLimits = { maxItems: 1000, maxBytes: 4 * 1024 * 1024 };
+const concurrentBatches = 2;
 
 /** A large file, or one that could not be read, stands for itself. */
-interface LoneFile {
+interface UnbatchedFile {
   readonly name: string;
   readonly alone: () => Promise<PutResult>;
 }
 
 /** Deposits many files: small ones together, and only those that the cluster does not have already. */
-export class ManyPuts {
+export class BatchPuts {
   readonly #connection: Connection;
   readonly #options: PutManyOptions;
   readonly #putOne: (file: FileToPut) => Promise<DepositAnswerJson>;
-  #isAskedFirst: boolean;
+  #checksExisting: boolean;
   /** All nodes that were asked know requests for many files. */
-  #isTogether = true;
+  #supportsBatch = true;
 
   constructor(
     connection: Connection,
@@ -43,19 +43,20 @@ export class ManyPuts {
   ) {
     this.#connection = connection;
     this.#options = options;
-    this.#isAskedFirst = options.isAskedFirst ?? true;
+    this.#checksExisting = options.isAskedFirst ?? true;
     this.#putOne = putOne;
   }
 
   /** In the order of `files`. */
   run(files: Many<FileToPut>): AsyncGenerator<PutResult, void, undefined> {
-    const bytesOf = (file: SmallFile | LoneFile) => ("alone" in file ? group.mostBytes / 8 : file.bytes.length);
-    const namesOf = ({ name }: SmallFile | LoneFile) => [name];
-    const groups = inGroups(this.#prepared(files), { ...group, bytesOf, namesOf });
-    return resultsOf(groups, { atOnce: groupsAtOnce, namesOf }, (some) => this.#putGroup(some));
+    const bytesOf = (file: SmallFile | UnbatchedFile) =>
+      "alone" in file ? batchLimits.maxBytes / 8 : file.bytes.length;
+    const namesOf = ({ name }: SmallFile | UnbatchedFile) => [name];
+    const batches = inBatches(this.#prepared(files), { ...batchLimits, bytesOf, namesOf });
+    return runBatches(batches, { concurrency: concurrentBatches, namesOf }, (batch) => this.#putMixed(batch));
   }
 
-  async *#prepared(files: Many<FileToPut>): AsyncGenerator<SmallFile | LoneFile, void, undefined> {
+  async *#prepared(files: Many<FileToPut>): AsyncGenerator<SmallFile | UnbatchedFile, void, undefined> {
     const { signal } = this.#options;
     for await (const file of files) {
       signal?.throwIfAborted();
@@ -65,29 +66,29 @@ export class ManyPuts {
     }
   }
 
-  async #putGroup(files: readonly (SmallFile | LoneFile)[]): Promise<readonly PutResult[]> {
+  async #putMixed(files: readonly (SmallFile | UnbatchedFile)[]): Promise<readonly PutResult[]> {
     const small = files.filter((file) => "bytes" in file);
-    const together = this.putTogether(small);
+    const batched = this.putBatch(small);
     const alone: PutResult[] = [];
     for (const file of files) if ("alone" in file) alone.push(await file.alone());
-    const [results, others] = [(await together).values(), alone.values()];
+    const [results, others] = [(await batched).values(), alone.values()];
     return files.flatMap((file) => ("alone" in file ? others : results).next().value ?? []);
   }
 
   /** In the order of `files`. */
-  async putTogether(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
+  async putBatch(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
     const { signal } = this.#options;
     const results = new Map<SmallFile, PutResult>();
     try {
-      if (this.#isTogether) await this.#putSmall(files, results);
+      if (this.#supportsBatch) await this.#putSmall(files, results);
     } catch (error) {
       signal?.throwIfAborted();
       if (!isUnknownRoute(error))
         return files.map((file) => results.get(file) ?? { name: file.name, error: error as Error });
-      this.#isTogether = false;
+      this.#supportsBatch = false;
     }
     return await Promise.all(
-      files.map(async (each) => results.get(each) ?? (await this.#putAlone({ ...each.file, source: each.bytes }))),
+      files.map(async (small) => results.get(small) ?? (await this.#putAlone({ ...small.file, source: small.bytes }))),
     );
   }
 
@@ -99,56 +100,58 @@ export class ManyPuts {
   /** What the file leaves out, or undefined, is as it is said for all. */
   #withCommon(file: FileToPut): FileToPut {
     const { ifNoneMatch = this.#options.ifNoneMatch } = file;
-    return { ...this.#options, ...file, ...termsOf(this.#options), ...termsOf(file), ifNoneMatch };
+    return { ...this.#options, ...file, ...pickMetadata(this.#options), ...pickMetadata(file), ifNoneMatch };
   }
 
   /** Adds to `results` as it goes: what the first request has deposited stays so where the second one fails. */
   async #putSmall(files: readonly SmallFile[], results: Map<SmallFile, PutResult>): Promise<void> {
-    if (this.#isAskedFirst) for (const [file, result] of await this.#known(files)) results.set(file, result);
-    const left = files.filter((file) => !results.has(file));
-    this.#isAskedFirst &&= results.size > 0;
+    if (this.#checksExisting)
+      for (const [file, result] of await this.#depositByDigest(files)) results.set(file, result);
+    const remaining = files.filter((file) => !results.has(file));
+    this.#checksExisting &&= results.size > 0;
     const { signal } = this.#options;
-    const sent = await untilDecided(this.#connection, left, signal, (some, key) => this.#send(some, key));
-    for (const [at, file] of left.entries()) if (sent[at] !== undefined) results.set(file, confirmed(file, sent[at]));
+    const sent = await retryBatch(this.#connection, remaining, signal, (batch, key) => this.#send(batch, key));
+    for (const [index, file] of remaining.entries())
+      if (sent[index] !== undefined) results.set(file, verifyResult(file, sent[index]));
   }
 
   /** What comes of the files whose bytes the cluster has. */
-  async #known(files: readonly SmallFile[]): Promise<readonly (readonly [SmallFile, PutResult])[]> {
+  async #depositByDigest(files: readonly SmallFile[]): Promise<readonly (readonly [SmallFile, PutResult])[]> {
     const changes = files.map(({ name, file, bytes, sha256 }) => {
-      const { ifMatch, ifNoneMatch, ...said } = this.#withCommon(file);
-      const deposit = { ...termsOf(said), sha256, size: bytes.length };
+      const { ifMatch, ifNoneMatch, ...metadata } = this.#withCommon(file);
+      const deposit = { ...pickMetadata(metadata), sha256, size: bytes.length };
       return { name, ifMatch, ifNoneMatch, deposit };
     });
-    const answers = await changeFiles(this.#connection, changes, this.#options.signal);
-    return files.flatMap((file, at) => {
-      const answer = answers[at];
-      return answer !== undefined && "sha256" in answer ? [[file, answer as DepositAnswerJson] as const] : [];
+    const results = await changeFiles(this.#connection, changes, this.#options.signal);
+    return files.flatMap((file, index) => {
+      const result = results[index];
+      return result !== undefined && "sha256" in result ? [[file, result as DepositAnswerJson] as const] : [];
     });
   }
 
-  async #send(files: readonly SmallFile[], key: string): Promise<ManyAnswers<DepositAnswerJson>> {
-    const { signal, ifNoneMatch, contentType, sourceModifiedAt, sourceMode, ...terms } = this.#options;
+  async #send(files: readonly SmallFile[], key: string): Promise<BatchResponse<DepositAnswerJson>> {
+    const { signal, ifNoneMatch, contentType, sourceModifiedAt, sourceMode, ...metadata } = this.#options;
     const headers = {
-      ...termHeaders(terms),
+      ...metadataHeaders(metadata),
       "content-type": "application/x-tar",
       "if-none-match": ifNoneMatch,
       "idempotency-key": key,
     };
-    const archive = archiveOf(files, { contentType, sourceModifiedAt, sourceMode });
-    const ask = { method: "POST", path: "/v1/archive", headers, body: async () => archive, signal };
-    return await this.#connection.ask(ask, async ({ answer, endpoint }) => {
-      const lines = (await answer.text()).split("\n").filter((line) => line !== "");
+    const archive = buildArchive(files, { contentType, sourceModifiedAt, sourceMode });
+    const request = { method: "POST", path: "/v1/archive", headers, body: async () => archive, signal };
+    return await this.#connection.request(request, async ({ response, endpoint }) => {
+      const lines = (await response.text()).split("\n").filter((line) => line !== "");
       const parsed = lines.map((line) => JSON.parse(line) as DepositedLine | ArchiveEnd);
       const end = parsed.pop();
       if (end === undefined || !("files" in end) || end.files !== parsed.length)
-        throw unexpectedAnswer(answer, endpoint, "and not what came of each file");
-      return { endpoint, answers: parsed.map((line) => resultOf(line as DepositedLine, endpoint)) };
+        throw unexpectedResponse(response, endpoint, "and not what came of each file");
+      return { endpoint, results: parsed.map((line) => toFileResult(line as DepositedLine, endpoint)) };
     });
   }
 }
 
 /** Nodes of earlier releases ignore the digests in an archive, so their answer is compared too. */
-function confirmed({ name, sha256 }: SmallFile, result: PutResult): PutResult {
+function verifyResult({ name, sha256 }: SmallFile, result: PutResult): PutResult {
   if ("error" in result) return { name, error: result.error };
   if (result.name === name && result.sha256 === sha256) return result;
   const error =

@@ -9,7 +9,7 @@ export interface FailedFile {
 }
 
 /** A file's part of an answer. */
-export function resultOf<Answer extends object>(part: Answer | RefusedFile, endpoint: string): Answer | FailedFile {
+export function toFileResult<Result extends object>(part: Result | RefusedFile, endpoint: string): Result | FailedFile {
   if (!isRefused(part)) return part;
   const { type, status, title, detail, instance: requestId } = part.problem;
   const slug = type.replace("/problems/", "");
@@ -27,14 +27,14 @@ export function isUnknownRoute(error: unknown): error is DepositoProblem {
   return error instanceof DepositoProblem && error.slug === "no-such-route";
 }
 
-/** What `act` comes to, or why it failed. @throws the signal's reason */
+/** What `action` comes to, or why it failed. @throws the signal's reason */
 export async function orFailed<T>(
   name: string,
   signal: AbortSignal | undefined,
-  act: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<T | FailedFile> {
   try {
-    return await act();
+    return await action();
   } catch (error) {
     signal?.throwIfAborted();
     return { name, error: error instanceof Error ? error : new Error(String(error)) };

@@ -36,10 +36,10 @@ export const fields = {
 
 /** The sum of all bytes, with spaces in the place of itself. */
 export function checksumOf(block: Uint8Array): number {
-  const [at, length] = fields.checksum;
+  const [offset, length] = fields.checksum;
   let sum = 0x20 * length;
-  for (let place = 0; place < at; place++) sum += block[place] ?? 0;
-  for (let place = at + length; place < blockBytes; place++) sum += block[place] ?? 0;
+  for (let index = 0; index < offset; index++) sum += block[index] ?? 0;
+  for (let index = offset + length; index < blockBytes; index++) sum += block[index] ?? 0;
   return sum;
 }
 

@@ -20,11 +20,11 @@ const signatures = {
   rar: /^52617221/,
 } as const;
 
-/** `formatOf` needs this many bytes. */
+/** `detectFormat` needs this many bytes. */
 export const signatureBytes = 4;
 
 /** The format of a file that begins with these bytes; undefined if it is not known. */
-export function formatOf(beginning: Uint8Array): string | undefined {
-  const hex = hexOf(beginning.subarray(0, signatureBytes));
+export function detectFormat(firstBytes: Uint8Array): string | undefined {
+  const hex = hexOf(firstBytes.subarray(0, signatureBytes));
   return Object.entries(signatures).find(([, signature]) => signature.test(hex))?.[0];
 }

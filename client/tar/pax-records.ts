@@ -51,31 +51,31 @@ export class PaxRecords {
   /** Adds the records of a pax header: `<length> <keyword>=<value>\n`, where the length counts the whole record. @throws {TarError} */
   read(bytes: Uint8Array): void {
     // Some programs count the padding into the header's size.
-    for (let at = 0; at < bytes.length && bytes[at] !== 0; ) {
-      const { keywordAt, valueAt, end } = recordAt(bytes, at);
+    for (let offset = 0; offset < bytes.length && bytes[offset] !== 0; ) {
+      const { keywordAt, valueAt, end } = recordAt(bytes, offset);
       const keyword = decoder.decode(bytes.subarray(keywordAt, valueAt - 1));
       if (keyword.startsWith(sparsePrefix)) this.#isSparse = true;
       if (keyword === recordsSha256Keyword) {
         // Only the first record may be one, so that a header is hashed once.
-        if (at > 0 || decoder.decode(bytes.subarray(valueAt, end - 1)) !== sha256Of(bytes.subarray(end)))
+        if (offset > 0 || decoder.decode(bytes.subarray(valueAt, end - 1)) !== sha256Of(bytes.subarray(end)))
           throw damaged();
       } else if (standardKeywords.has(keyword) || keyword.startsWith(recordPrefix))
         this.set(keyword, bytes.subarray(valueAt, end - 1));
-      at = end;
+      offset = end;
     }
   }
 }
 
 /** @throws {TarError} for a malformed record, which may have been a name or a condition */
 function recordAt(bytes: Uint8Array, start: number): Readonly<Record<"keywordAt" | "valueAt" | "end", number>> {
-  let at = start;
+  let offset = start;
   let length = 0;
-  for (let byte = bytes[at] ?? 0; byte >= 0x30 && byte <= 0x39; byte = bytes[++at] ?? 0)
+  for (let byte = bytes[offset] ?? 0; byte >= 0x30 && byte <= 0x39; byte = bytes[++offset] ?? 0)
     length = 10 * length + byte - 0x30;
   const end = start + length;
-  const valueAt = bytes.indexOf(0x3d, at) + 1;
-  if (bytes[at] !== 0x20 || valueAt === 0 || valueAt >= end || bytes[end - 1] !== 0x0a) throw damaged();
-  return { keywordAt: at + 1, valueAt, end };
+  const valueAt = bytes.indexOf(0x3d, offset) + 1;
+  if (bytes[offset] !== 0x20 || valueAt === 0 || valueAt >= end || bytes[end - 1] !== 0x0a) throw damaged();
+  return { keywordAt: offset + 1, valueAt, end };
 }
 
 function damaged(): TarError {

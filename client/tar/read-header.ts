@@ -48,27 +48,27 @@ export function textOf(bytes: Uint8Array): TarText {
 }
 
 /** What is before the first NUL. */
-export function endedByNul(bytes: Uint8Array): Uint8Array {
+export function untilNul(bytes: Uint8Array): Uint8Array {
   const end = bytes.indexOf(0);
   return end === -1 ? bytes : bytes.subarray(0, end);
 }
 
 /** Octal digits, or for what is larger a number in binary behind a first bit. */
-export function readNumber(block: Uint8Array, [at, length]: readonly [number, number]): number {
-  const first = block[at] ?? 0;
-  if (first < 0x80) return readOctal(block, at, at + length);
+export function readNumber(block: Uint8Array, [offset, length]: readonly [number, number]): number {
+  const first = block[offset] ?? 0;
+  if (first < 0x80) return readOctal(block, offset, offset + length);
   let value = first === 0xff ? -1 : first & 0x7f;
-  for (let place = at + 1; place < at + length; place++) value = value * 256 + (block[place] ?? 0);
+  for (let index = offset + 1; index < offset + length; index++) value = value * 256 + (block[index] ?? 0);
   return value;
 }
 
 /** Digits between spaces, up to what is none. */
 function readOctal(block: Uint8Array, from: number, end: number): number {
-  let at = from;
-  while (at < end && block[at] === 0x20) at += 1;
+  let offset = from;
+  while (offset < end && block[offset] === 0x20) offset += 1;
   let value = 0;
-  for (; at < end; at++) {
-    const digit = (block[at] ?? 0) - 0x30;
+  for (; offset < end; offset++) {
+    const digit = (block[offset] ?? 0) - 0x30;
     if (digit < 0 || digit > 7) break;
     value = value * 8 + digit;
   }
@@ -79,6 +79,6 @@ export function numberOf(text: string | undefined): number | undefined {
   return text === undefined || !/^-?\d+(\.\d+)?$/.test(text) ? undefined : Number(text);
 }
 
-function fieldIn(block: Uint8Array, [at, length]: readonly [number, number]): Uint8Array {
-  return endedByNul(block.subarray(at, at + length));
+function fieldIn(block: Uint8Array, [offset, length]: readonly [number, number]): Uint8Array {
+  return untilNul(block.subarray(offset, offset + length));
 }

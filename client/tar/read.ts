@@ -1,11 +1,11 @@
 import { TarError } from "./error.ts";
 import { blockBytes, checksumOf, fields, paddingOf, type TarHeader } from "./format.ts";
-import { formatOf, signatureBytes } from "./other-formats.ts";
+import { detectFormat, signatureBytes } from "./other-formats.ts";
 import { PaxRecords } from "./pax-records.ts";
-import { endedByNul, kindOf, nameIn, numberOf, readNumber } from "./read-header.ts";
+import { kindOf, nameIn, numberOf, readNumber, untilNul } from "./read-header.ts";
 
 /** Names and records are short; who sends more would have it kept in memory. */
-const mostExtraBytes = 1024 * 1024;
+const maxExtraBytes = 1024 * 1024;
 
 /** An entry, whose bytes are to be read before the next one. */
 export interface TarEntry extends TarHeader {
@@ -21,9 +21,9 @@ export interface TarEntry extends TarHeader {
  */
 export class TarReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
-  #chunk: Uint8Array = nothing;
+  #chunk: Uint8Array = emptyBytes;
   /** Of the present entry, and the zeros behind them. */
-  #leftBytes = 0;
+  #remainingBytes = 0;
   #paddingBytes = 0;
   readonly #global = new PaxRecords();
   #globalBytes = 0;
@@ -39,52 +39,52 @@ export class TarReader {
     const records = new PaxRecords(this.#global);
     let extraBytes = this.#globalBytes;
     for (;;) {
-      while ((await this.piece()) !== undefined);
+      while ((await this.readChunk()) !== undefined);
       const block = await this.#take(blockBytes);
       if (block === undefined) throw new TarError("the archive has no end: the program that made it may have failed");
-      if (block.every((byte) => byte === 0)) return await this.#passEnd();
-      if (readNumber(block, fields.checksum) !== checksumOf(block)) throw this.#otherFormat() ?? noHeader();
+      if (block.every((byte) => byte === 0)) return await this.#skipTrailer();
+      if (readNumber(block, fields.checksum) !== checksumOf(block)) throw this.#otherFormat() ?? badChecksumError();
       this.#signature = undefined;
       const type = String.fromCharCode(block[fields.type] ?? 0);
       if (type === "S") await this.#skipSparseMap(block);
-      this.#begin(readNumber(block, fields.size));
+      this.#startEntry(readNumber(block, fields.size));
       if (!"xgLK".includes(type)) return this.#entryOf(block, type, records);
-      extraBytes += this.#leftBytes;
-      if (type === "g") this.#globalBytes += this.#leftBytes;
-      if (extraBytes > mostExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
-      const bytes = await this.whole();
-      if (type === "L") records.set("path", endedByNul(bytes));
+      extraBytes += this.#remainingBytes;
+      if (type === "g") this.#globalBytes += this.#remainingBytes;
+      if (extraBytes > maxExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
+      const bytes = await this.readAll();
+      if (type === "L") records.set("path", untilNul(bytes));
       if (type === "x" || type === "g") records.read(bytes);
       if (type === "g") this.#global.read(bytes);
     }
   }
 
   /** All bytes of the present entry at once, maybe a part of a larger buffer. @throws {TarError} */
-  async whole(): Promise<Uint8Array> {
-    const sizeBytes = this.#leftBytes;
+  async readAll(): Promise<Uint8Array> {
+    const sizeBytes = this.#remainingBytes;
     const bytes = await this.#take(sizeBytes);
-    if (bytes === undefined && sizeBytes > 0) throw cutOff();
-    this.#leftBytes = 0;
-    return bytes ?? nothing;
+    if (bytes === undefined && sizeBytes > 0) throw truncatedError();
+    this.#remainingBytes = 0;
+    return bytes ?? emptyBytes;
   }
 
   /** The next bytes of the present entry, as they come; undefined behind the last. @throws {TarError} */
-  async piece(): Promise<Uint8Array | undefined> {
-    if (this.#leftBytes === 0) {
+  async readChunk(): Promise<Uint8Array | undefined> {
+    if (this.#remainingBytes === 0) {
       const paddingBytes = this.#paddingBytes;
       this.#paddingBytes = 0;
-      if (paddingBytes > 0 && (await this.#take(paddingBytes)) === undefined) throw cutOff();
+      if (paddingBytes > 0 && (await this.#take(paddingBytes)) === undefined) throw truncatedError();
       return undefined;
     }
-    if (this.#chunk.length === 0 && !(await this.#more())) throw cutOff();
-    const piece = this.#cut(this.#leftBytes);
-    this.#leftBytes -= piece.length;
-    return piece;
+    if (this.#chunk.length === 0 && !(await this.#fill())) throw truncatedError();
+    const readChunk = this.#cut(this.#remainingBytes);
+    this.#remainingBytes -= readChunk.length;
+    return readChunk;
   }
 
-  #begin(sizeBytes: number): void {
+  #startEntry(sizeBytes: number): void {
     if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new TarError("an entry has no valid size");
-    this.#leftBytes = sizeBytes;
+    this.#remainingBytes = sizeBytes;
     this.#paddingBytes = paddingOf(sizeBytes);
   }
 
@@ -92,13 +92,13 @@ export class TarReader {
   async #skipSparseMap(header: Uint8Array): Promise<void> {
     for (let continues = header[fields.sparseContinues.header]; continues !== 0; ) {
       const block = await this.#take(blockBytes);
-      if (block === undefined) throw cutOff();
+      if (block === undefined) throw truncatedError();
       continues = block[fields.sparseContinues.map];
     }
   }
 
   #otherFormat(): TarError | undefined {
-    const format = formatOf(Uint8Array.from(this.#signature ?? []));
+    const format = detectFormat(Uint8Array.from(this.#signature ?? []));
     if (format === undefined) return undefined;
     return new TarError(
       `this is ${format} data: send a tar archive, uncompressed or compressed once with gzip or zstd`,
@@ -107,20 +107,20 @@ export class TarReader {
 
   #entryOf(block: Uint8Array, type: string, records: PaxRecords): TarEntry {
     const texts = records.texts();
-    const said = (keyword: string) => numberOf(texts.get(keyword));
+    const numberRecord = (keyword: string) => numberOf(texts.get(keyword));
     const name = records.name ?? nameIn(block);
-    const size = said("size");
-    if (size !== undefined) this.#begin(size);
+    const size = numberRecord("size");
+    if (size !== undefined) this.#startEntry(size);
     // Links, devices and folders have no bytes, whatever size some programs say.
-    if ("123456".includes(type)) this.#begin(0);
-    const modifiedMs = Math.round(1000 * (said("mtime") ?? readNumber(block, fields.modified)));
-    const facts = { name: name.text, sizeBytes: this.#leftBytes, records: texts };
+    if ("123456".includes(type)) this.#startEntry(0);
+    const modifiedMs = Math.round(1000 * (numberRecord("mtime") ?? readNumber(block, fields.modified)));
+    const header = { name: name.text, sizeBytes: this.#remainingBytes, records: texts };
     return {
-      ...facts,
+      ...header,
       isUtf8: name.isUtf8,
       modifiedMs,
       mode: readNumber(block, fields.mode) & 0o7777,
-      otherKind: kindOf(records.isSparse ? "S" : type, facts),
+      otherKind: kindOf(records.isSparse ? "S" : type, header),
     };
   }
 
@@ -128,14 +128,14 @@ export class TarReader {
   async #take(sizeBytes: number): Promise<Uint8Array | undefined> {
     if (this.#chunk.length < sizeBytes) {
       const parts = [this.#chunk];
-      let gathered = this.#chunk.length;
-      while (gathered < sizeBytes) {
-        if (!(await this.#more())) {
-          if (gathered === 0) return undefined;
-          throw this.#otherFormat() ?? cutOff();
+      let collected = this.#chunk.length;
+      while (collected < sizeBytes) {
+        if (!(await this.#fill())) {
+          if (collected === 0) return undefined;
+          throw this.#otherFormat() ?? truncatedError();
         }
         parts.push(this.#chunk);
-        gathered += this.#chunk.length;
+        collected += this.#chunk.length;
       }
       return this.#joined(parts, sizeBytes);
     }
@@ -143,26 +143,26 @@ export class TarReader {
   }
 
   /** Of what is here the first bytes, at most so many. Their reader may give their memory away, and nothing here names it then. */
-  #cut(mostBytes: number): Uint8Array {
+  #cut(maxBytes: number): Uint8Array {
     const chunk = this.#chunk;
-    this.#chunk = chunk.length <= mostBytes ? nothing : chunk.subarray(mostBytes);
-    return chunk.length <= mostBytes ? chunk : chunk.subarray(0, mostBytes);
+    this.#chunk = chunk.length <= maxBytes ? emptyBytes : chunk.subarray(maxBytes);
+    return chunk.length <= maxBytes ? chunk : chunk.subarray(0, maxBytes);
   }
 
   /** The bytes that `parts` begin with; the rest of the last one stays. */
   #joined(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
     const bytes = new Uint8Array(sizeBytes);
-    let at = 0;
+    let offset = 0;
     for (const part of parts) {
-      const own = part.subarray(0, sizeBytes - at);
-      bytes.set(own, at);
-      at += own.length;
-      this.#chunk = part.subarray(own.length);
+      const slice = part.subarray(0, sizeBytes - offset);
+      bytes.set(slice, offset);
+      offset += slice.length;
+      this.#chunk = part.subarray(slice.length);
     }
     return bytes;
   }
 
-  async #more(): Promise<boolean> {
+  async #fill(): Promise<boolean> {
     do {
       const { done, value } = await this.#chunks.next();
       if (done === true) return false;
@@ -173,22 +173,22 @@ export class TarReader {
   }
 
   /** Programs fill up the last of their records, of 10 KiB or more, with zeros. @throws {TarError} where files would be lost */
-  async #passEnd(): Promise<undefined> {
+  async #skipTrailer(): Promise<undefined> {
     do {
       if (this.#chunk.some((byte) => byte !== 0))
         throw new TarError("there is more behind the end of the archive: send each archive by itself");
-    } while (await this.#more());
-    this.#chunk = nothing;
+    } while (await this.#fill());
+    this.#chunk = emptyBytes;
     return undefined;
   }
 }
 
-const nothing = new Uint8Array();
+const emptyBytes = new Uint8Array();
 
-function noHeader(): TarError {
+function badChecksumError(): TarError {
   return new TarError("this is no tar archive, or it was damaged: a header has another checksum");
 }
 
-function cutOff(): TarError {
+function truncatedError(): TarError {
   return new TarError("the archive ends in the middle: the program that made it may have failed");
 }

@@ -4,7 +4,7 @@ import { blockBytes, fields, isFolder, paddingOf, type TarHeader } from "./forma
 
 const encoder = new TextEncoder();
 /** What fits into the eleven octal digits of a header. */
-const largestOctal = 8 ** 11 - 1;
+const maxOctal = 8 ** 11 - 1;
 const digestRecordBytes = recordText(recordsSha256Keyword, "0".repeat(64)).length;
 
 /** What an archive ends with. */
@@ -34,10 +34,10 @@ export class TarHead {
     const records = new Map(header.records);
     const isPlain = name.length <= fields.name[1] && /^[ -~]*$/.test(name);
     if (!isPlain) records.set("path", name);
-    if (sizeBytes > largestOctal) records.set("size", String(sizeBytes));
+    if (sizeBytes > maxOctal) records.set("size", String(sizeBytes));
     // A header has whole seconds from 1970 on.
     const seconds = Math.floor(modifiedMs / 1000);
-    if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > largestOctal) records.set("mtime", secondsText(modifiedMs));
+    if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > maxOctal) records.set("mtime", secondsText(modifiedMs));
     this.#header = isPlain ? header : { ...header, name: plainName(name) };
     this.#type = isFolder(header) ? "5" : "0";
     let text = "";
@@ -91,38 +91,38 @@ function recordText(keyword: string, value: string): string {
   return `${length}${rest}`;
 }
 
-/** Writes a header into `all` from `start` on, where only zeros are. */
-function writeBlock(all: Uint8Array, start: number, header: TarHeader, type: "0" | "5" | "x"): void {
+/** Writes a header into `archive` from `start` on, where only zeros are. */
+function writeBlock(archive: Uint8Array, start: number, header: TarHeader, type: "0" | "5" | "x"): void {
   const { name, mode, sizeBytes, modifiedMs } = header;
-  const seconds = Math.min(largestOctal, Math.max(0, Math.floor(modifiedMs / 1000)));
+  const seconds = Math.min(maxOctal, Math.max(0, Math.floor(modifiedMs / 1000)));
   const sum =
     0x20 * fields.checksum[1] +
-    writeText(all, start + fields.name[0], name) +
-    writeOctal(all, start, fields.mode, mode) +
-    writeOctal(all, start, fields.owner, 0) +
-    writeOctal(all, start, fields.group, 0) +
-    writeOctal(all, start, fields.size, sizeBytes > largestOctal ? 0 : sizeBytes) +
-    writeOctal(all, start, fields.modified, seconds) +
-    writeText(all, start + fields.type, type) +
-    writeText(all, start + fields.magic[0], "ustar\x0000");
-  writeText(all, start + fields.checksum[0], `${sum.toString(8).padStart(6, "0")}\0 `);
+    writeText(archive, start + fields.name[0], name) +
+    writeOctal(archive, start, fields.mode, mode) +
+    writeOctal(archive, start, fields.owner, 0) +
+    writeOctal(archive, start, fields.group, 0) +
+    writeOctal(archive, start, fields.size, sizeBytes > maxOctal ? 0 : sizeBytes) +
+    writeOctal(archive, start, fields.modified, seconds) +
+    writeText(archive, start + fields.type, type) +
+    writeText(archive, start + fields.magic[0], "ustar\x0000");
+  writeText(archive, start + fields.checksum[0], `${sum.toString(8).padStart(6, "0")}\0 `);
 }
 
 /** For ASCII. Returns the sum of its bytes. */
-function writeText(all: Uint8Array, at: number, text: string): number {
+function writeText(archive: Uint8Array, offset: number, text: string): number {
   let sum = 0;
-  for (let place = 0; place < text.length; place++) sum += all[at + place] = text.charCodeAt(place);
+  for (let index = 0; index < text.length; index++) sum += archive[offset + index] = text.charCodeAt(index);
   return sum;
 }
 
 /** Fills a field but for its last byte. Returns the sum of the digits' bytes. */
-function writeOctal(all: Uint8Array, start: number, field: readonly [number, number], value: number): number {
+function writeOctal(archive: Uint8Array, start: number, field: readonly [number, number], value: number): number {
   const first = start + field[0];
   let sum = 0;
-  let left = value;
-  for (let place = first + field[1] - 2; place >= first; place--) {
-    sum += all[place] = 0x30 + (left % 8);
-    left = Math.floor(left / 8);
+  let remaining = value;
+  for (let index = first + field[1] - 2; index >= first; index--) {
+    sum += archive[index] = 0x30 + (remaining % 8);
+    remaining = Math.floor(remaining / 8);
   }
   return sum;
 }

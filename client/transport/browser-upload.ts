@@ -1,4 +1,4 @@
-import { streamOf } from "../source.ts";
+import { toReadableStream } from "../source.ts";
 import type { OutgoingRequest, StreamedBody } from "./request.ts";
 
 /** The part of a browser's `XMLHttpRequest` that is used here. */
@@ -25,17 +25,17 @@ export const { XMLHttpRequest: Browser } = globalThis as { readonly XMLHttpReque
  */
 export async function uploadByBrowser(
   request: OutgoingRequest,
-  { pieces, blob, onSent }: StreamedBody,
+  { chunks, blob, onSent }: StreamedBody,
 ): Promise<Response> {
-  if (blob === undefined) return await sendBlob(request, await new Response(streamOf(pieces)).blob(), onSent);
-  let isOver = false;
-  const answer = sendBlob(request, blob, onSent).finally(() => {
-    isOver = true;
+  if (blob === undefined) return await sendBlob(request, await new Response(toReadableStream(chunks)).blob(), onSent);
+  let isDone = false;
+  const response = sendBlob(request, blob, onSent).finally(() => {
+    isDone = true;
   });
-  answer.catch(() => undefined); // awaited below
-  // The browser reads the Blob itself; reading `pieces` beside it hashes the same bytes. A refusal ends that early.
-  for await (const _ of pieces) if (isOver && !(await answer).ok) break;
-  return await answer;
+  response.catch(() => undefined); // awaited below
+  // The browser reads the Blob itself; reading `chunks` beside it hashes the same bytes. A refusal ends that early.
+  for await (const _ of chunks) if (isDone && !(await response).ok) break;
+  return await response;
 }
 
 function sendBlob(
@@ -46,30 +46,30 @@ function sendBlob(
   return new Promise((resolve, reject) => {
     if (Browser === undefined) throw new TypeError("only browsers send Blobs by themselves");
     signal.throwIfAborted();
-    const sent = new Browser();
+    const xhr = new Browser();
     const onAbort = () => {
-      sent.abort();
+      xhr.abort();
       reject(signal.reason);
     };
     const end = () => signal.removeEventListener("abort", onAbort);
     signal.addEventListener("abort", onAbort);
-    sent.open(method, url);
-    sent.responseType = "arraybuffer";
+    xhr.open(method, url);
+    xhr.responseType = "arraybuffer";
     // Browsers set the length themselves, and refuse it here.
-    for (const [name, value] of headers) if (name !== "content-length") sent.setRequestHeader(name, value);
+    for (const [name, value] of headers) if (name !== "content-length") xhr.setRequestHeader(name, value);
     // A node that refuses the credentials then does not ask for others with the browser's own dialog.
-    sent.setRequestHeader("x-requested-with", "XMLHttpRequest");
-    sent.upload.onprogress = ({ loaded }) => onSent(loaded);
-    sent.onload = () => {
+    xhr.setRequestHeader("x-requested-with", "XMLHttpRequest");
+    xhr.upload.onprogress = ({ loaded }) => onSent(loaded);
+    xhr.onload = () => {
       end();
-      const body = sent.response.byteLength === 0 ? null : sent.response; // 204 must have none
-      resolve(new Response(body, { status: sent.status, headers: fieldsOf(sent.getAllResponseHeaders()) }));
+      const body = xhr.response.byteLength === 0 ? null : xhr.response; // 204 must have none
+      resolve(new Response(body, { status: xhr.status, headers: fieldsOf(xhr.getAllResponseHeaders()) }));
     };
-    sent.onerror = () => {
+    xhr.onerror = () => {
       end();
       reject(new TypeError("the connection broke or was never made"));
     };
-    sent.send(blob);
+    xhr.send(blob);
   });
 }
 

@@ -1,11 +1,11 @@
-import { streamOf } from "../source.ts";
+import { toReadableStream } from "../source.ts";
 import { isStreamed, type OutgoingRequest, type StreamedBody, type Transport } from "./request.ts";
 
 /** By `fetch`, the runtime's own or another. */
 export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
   return ({ method, url, headers, body, signal }: OutgoingRequest) => {
     const sent: RequestInit & { duplex?: "half" } = isStreamed(body)
-      ? { body: streamOf(counted(body)), duplex: "half" }
+      ? { body: toReadableStream(counted(body)), duplex: "half" }
       : { body: body ?? null };
     const request: RequestInit = {
       method,
@@ -21,11 +21,11 @@ export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
   };
 }
 
-async function* counted({ pieces, onSent }: StreamedBody): AsyncGenerator<Uint8Array> {
+async function* counted({ chunks, onSent }: StreamedBody): AsyncGenerator<Uint8Array> {
   let bytes = 0;
-  for await (const piece of pieces) {
-    yield piece;
-    bytes += piece.byteLength;
+  for await (const chunk of chunks) {
+    yield chunk;
+    bytes += chunk.byteLength;
     onSent(bytes);
   }
 }

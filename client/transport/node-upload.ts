@@ -30,12 +30,12 @@ interface NodeResponse {
 }
 
 /** On a slow line even these take a while. */
-const pieceBytes = 64 * 1024;
+const chunkBytes = 64 * 1024;
 
 /** Sends bytes that are in memory, which `fetch` would copy twice, and would not tell that they move. */
 export async function sendBytes(
   http: NodeHttp,
-  { method, url, headers, signal, onMoved }: Omit<OutgoingRequest, "body">,
+  { method, url, headers, signal, onActivity }: Omit<OutgoingRequest, "body">,
   bytes: Uint8Array,
 ): Promise<Response> {
   const fields = { ...Object.fromEntries(headers), "content-length": String(bytes.length) };
@@ -43,28 +43,28 @@ export async function sendBytes(
   const response = new Promise<NodeResponse>((resolve, reject) => {
     request.once("response", resolve).on("error", reject);
   });
-  let isOver = false;
+  let isDone = false;
   const send = async () => {
-    for (let at = 0; at < bytes.length && !isOver; at += pieceBytes) {
+    for (let offset = 0; offset < bytes.length && !isDone; offset += chunkBytes) {
       await new Promise<void>((resolve) => {
-        request.write(bytes.subarray(at, at + pieceBytes), () => resolve());
+        request.write(bytes.subarray(offset, offset + chunkBytes), () => resolve());
       });
-      if (!isOver) onMoved?.();
+      if (!isDone) onActivity?.();
     }
-    if (isOver) return;
+    if (isDone) return;
     request.end();
-    isOver = true;
+    isDone = true;
   };
   void send();
   try {
-    return await answerOf(await response);
+    return await toFetchResponse(await response);
   } finally {
-    if (!isOver) request.destroy(); // the rest is not wanted
-    isOver = true;
+    if (!isDone) request.destroy(); // the rest is not wanted
+    isDone = true;
   }
 }
 
-async function answerOf(response: NodeResponse): Promise<Response> {
+async function toFetchResponse(response: NodeResponse): Promise<Response> {
   const headers = Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]);
   const text = (await response.setEncoding("utf8").toArray()).join("");
   return new Response(text === "" ? null : text, { status: response.statusCode ?? 0, headers });
@@ -79,29 +79,29 @@ const continueMs = 2000;
  */
 export class NodeUpload {
   readonly #request: NodeRequest;
-  readonly #answer: Promise<NodeResponse>;
+  readonly #response: Promise<NodeResponse>;
   /** Set when the request was answered or has failed, and no more of the body is needed. */
-  #isOver = false;
+  #isDone = false;
   #isSent = false;
   #wake: () => void = () => undefined;
 
-  constructor(http: NodeHttp, { method, url, headers, signal, onMoved }: Omit<OutgoingRequest, "body">) {
+  constructor(http: NodeHttp, { method, url, headers, signal, onActivity }: Omit<OutgoingRequest, "body">) {
     const fields = { ...Object.fromEntries(headers), expect: "100-continue" };
     this.#request = http.request(url, { method, headers: fields, signal });
     const end = () => {
-      this.#isOver = true;
+      this.#isDone = true;
       this.#wake();
     };
-    this.#answer = new Promise((resolve, reject) => {
+    this.#response = new Promise((resolve, reject) => {
       this.#request.once("response", resolve).on("error", reject);
     });
-    this.#answer.catch(() => undefined); // `run` hears of it when it gets there
+    this.#response.catch(() => undefined); // `run` hears of it when it gets there
     this.#request
       .once("response", end)
       .once("close", end)
       .once("continue", () => {
         // On a slow line it comes long after the last byte has left.
-        onMoved?.();
+        onActivity?.();
         this.#wake();
       })
       .on("drain", () => this.#wake());
@@ -111,26 +111,26 @@ export class NodeUpload {
     try {
       this.#request.flushHeaders();
       const timer = setTimeout(() => this.#wake(), continueMs);
-      await this.#woken().finally(() => clearTimeout(timer));
+      await this.#waitForWake().finally(() => clearTimeout(timer));
       const sending = this.#send(body);
       // A refusal, a failure or an abort must not wait for a source that pauses.
       await Promise.race([
         sending,
-        this.#answer.then(({ statusCode = 0 }) => (statusCode < 300 ? sending : undefined)),
+        this.#response.then(({ statusCode = 0 }) => (statusCode < 300 ? sending : undefined)),
       ]);
-      return await answerOf(await this.#answer);
+      return await toFetchResponse(await this.#response);
     } finally {
       if (!this.#isSent) this.#request.destroy(); // the rest is not wanted
     }
   }
 
-  async #send({ pieces, onSent }: StreamedBody): Promise<void> {
-    if (this.#isOver) return;
+  async #send({ chunks, onSent }: StreamedBody): Promise<void> {
+    if (this.#isDone) return;
     let bytes = 0;
-    for await (const piece of pieces) {
-      if (this.#isOver) return;
-      if (!this.#request.write(piece)) await this.#woken();
-      bytes += piece.byteLength;
+    for await (const chunk of chunks) {
+      if (this.#isDone) return;
+      if (!this.#request.write(chunk)) await this.#waitForWake();
+      bytes += chunk.byteLength;
       onSent(bytes);
     }
     this.#request.end();
@@ -138,7 +138,7 @@ export class NodeUpload {
   }
 
   /** Resolves when the connection takes more, or has ended. */
-  #woken(): Promise<void> {
+  #waitForWake(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;
     });

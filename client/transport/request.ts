@@ -6,13 +6,13 @@ export interface OutgoingRequest {
   readonly body: string | Uint8Array<ArrayBuffer> | StreamedBody | undefined;
   readonly signal: AbortSignal;
   /** Called when a part of a body in memory has left, as far as that can be seen, and when `100 Continue` comes. */
-  readonly onMoved?: (() => void) | undefined;
+  readonly onActivity?: (() => void) | undefined;
 }
 
 /** A body that may be large. */
 export interface StreamedBody {
   /** Read once, only as fast as they are sent. */
-  readonly pieces: AsyncIterable<Uint8Array>;
+  readonly chunks: AsyncIterable<Uint8Array>;
   /** The same bytes, if they are a Blob. */
   readonly blob: Blob | undefined;
   /** Called with the number of bytes sent so far. */
@@ -25,5 +25,5 @@ export interface StreamedBody {
 export type Transport = (request: OutgoingRequest) => Promise<Response>;
 
 export function isStreamed(body: OutgoingRequest["body"]): body is StreamedBody {
-  return typeof body === "object" && "pieces" in body;
+  return typeof body === "object" && "chunks" in body;
 }

@@ -1,74 +1,74 @@
 import { useState } from "preact/hooks";
 import type { ClientEntry, OperatorClient } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { ago, bytes, count } from "../format.ts";
-import { useAnswer, useAttempt } from "../parts/asking.ts";
+import { useAction, useQuery } from "../parts/asking.ts";
 import { Confirm } from "../parts/dialog.tsx";
-import { ProblemNote } from "../parts/problem-note.tsx";
-import { TitledTable } from "../parts/titled-table.tsx";
+import { ErrorMessage } from "../parts/problem-note.tsx";
+import { ActionTable } from "../parts/titled-table.tsx";
 import { text } from "../text/text.ts";
 
-const mostShown = 500;
+const maxShown = 500;
 
 /** Every client as operators see it, the latest used first; each can be disabled, and removed with its files. */
 export function Clients({ operator }: { readonly operator: OperatorClient }) {
-  const { access: words, unsafe } = text.value;
+  const { access: strings, unsafe } = text.value;
   const [changes, setChanges] = useState(0);
-  const [leaving, setLeaving] = useState<ClientEntry>();
-  const [leftFiles, setLeftFiles] = useState<number>();
-  const { error: refusal, attempt } = useAttempt();
-  const { answer: clients, error } = useAnswer(String(changes), async (signal) => {
+  const [toRemove, setToRemove] = useState<ClientEntry>();
+  const [remainingFiles, setRemainingFiles] = useState<number>();
+  const { error: actionError, run } = useAction();
+  const { data: clients, error } = useQuery(String(changes), async (signal) => {
     const found: ClientEntry[] = [];
-    for await (const client of operator.clients({ signal })) if (found.push(client) === mostShown) break;
+    for await (const client of operator.clients({ signal })) if (found.push(client) === maxShown) break;
     return found.toSorted((one, other) => (other.lastUsedAt ?? "").localeCompare(one.lastUsedAt ?? ""));
   });
-  const changed = () => setChanges((before) => before + 1);
-  const allow = (client: ClientEntry) =>
-    attempt(async () => {
+  const reload = () => setChanges((previous) => previous + 1);
+  const toggleDisabled = (client: ClientEntry) =>
+    run(async () => {
       await operator.editClient(client.clientId, { disabled: !client.disabled });
-      changed();
+      reload();
     });
   const remove = async ({ clientId }: ClientEntry) => {
     for (let isRemoved = false; !isRemoved; ) {
       const { removed, files } = await operator.removeClient(clientId);
       isRemoved = removed;
-      setLeftFiles(files);
+      setRemainingFiles(files);
     }
-    changed();
+    reload();
   };
   return (
     <section>
-      <h1 class="section-head">{words.clients}</h1>
-      <ProblemNote error={error ?? refusal} />
+      <h1 class="section-head">{strings.clients}</h1>
+      <ErrorMessage error={error ?? actionError} />
       {clients !== undefined && (
-        <TitledTable
-          label={words.clients}
-          titles={[words.client, words.files, words.size, words.lastUsed, words.state]}
+        <ActionTable
+          label={strings.clients}
+          titles={[strings.client, strings.files, strings.size, strings.lastUsed, strings.state]}
         >
           {clients.map((client) => (
             <ClientRow
               key={client.clientId}
               client={client}
-              onAllow={() => void allow(client)}
-              onRemove={() => setLeaving(client)}
+              onToggleDisabled={() => void toggleDisabled(client)}
+              onRemove={() => setToRemove(client)}
             />
           ))}
-        </TitledTable>
+        </ActionTable>
       )}
-      {clients?.length === mostShown && <p class="dim">{unsafe.first(mostShown)}</p>}
-      {leaving !== undefined && (
+      {clients?.length === maxShown && <p class="dim">{unsafe.first(maxShown)}</p>}
+      {toRemove !== undefined && (
         <Confirm
-          title={words.removeClient(nameOf(leaving))}
-          detail={words.removeClientDetail(leaving.files, leaving.bytes)}
-          action={words.remove}
-          isGrave
+          title={strings.removeClient(nameOf(toRemove))}
+          detail={strings.removeClientDetail(toRemove.files, toRemove.bytes)}
+          action={strings.remove}
+          isDestructive
           onClose={() => {
-            setLeaving(undefined);
-            setLeftFiles(undefined);
+            setToRemove(undefined);
+            setRemainingFiles(undefined);
           }}
-          act={() => remove(leaving)}
+          onConfirm={() => remove(toRemove)}
         >
-          {leftFiles !== undefined && <p role="status">{words.removing(leftFiles)}</p>}
+          {remainingFiles !== undefined && <p role="status">{strings.removing(remainingFiles)}</p>}
         </Confirm>
       )}
     </section>
@@ -77,29 +77,29 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
 
 interface ClientRowProps {
   readonly client: ClientEntry;
-  readonly onAllow: () => void;
+  readonly onToggleDisabled: () => void;
   readonly onRemove: () => void;
 }
 
-function ClientRow({ client, onAllow, onRemove }: ClientRowProps) {
-  const { access: words } = text.value;
+function ClientRow({ client, onToggleDisabled, onRemove }: ClientRowProps) {
+  const { access: strings } = text.value;
   const { clientId, label, files, bytes: size, lastUsedAt, disabled } = client;
   return (
     <tr>
       <th scope="row">
-        {label !== null && plainText(label)}
+        {label !== null && escapeUnprintable(label)}
         <small class="mono">{clientId}</small>
       </th>
-      <td data-title={words.files}>{count(files)}</td>
-      <td data-title={words.size}>{bytes(size)}</td>
-      <td data-title={words.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : words.unused}</td>
-      <td>{disabled ? words.states.disabled : words.states.active}</td>
+      <td data-title={strings.files}>{count(files)}</td>
+      <td data-title={strings.size}>{bytes(size)}</td>
+      <td data-title={strings.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : strings.unused}</td>
+      <td>{disabled ? strings.states.disabled : strings.states.active}</td>
       <td class="act">
-        <button type="button" class="button quiet" onClick={onAllow}>
-          {disabled ? words.enable : words.disable}
+        <button type="button" class="button quiet" onClick={onToggleDisabled}>
+          {disabled ? strings.enable : strings.disable}
         </button>
-        <button type="button" class="button quiet" aria-label={words.removeClient(nameOf(client))} onClick={onRemove}>
-          {words.remove}
+        <button type="button" class="button quiet" aria-label={strings.removeClient(nameOf(client))} onClick={onRemove}>
+          {strings.remove}
         </button>
       </td>
     </tr>
@@ -107,5 +107,5 @@ function ClientRow({ client, onAllow, onRemove }: ClientRowProps) {
 }
 
 function nameOf({ label, clientId }: Pick<ClientEntry, "label" | "clientId">): string {
-  return plainText(label ?? clientId);
+  return escapeUnprintable(label ?? clientId);
 }

@@ -1,67 +1,72 @@
 import { useState } from "preact/hooks";
 import type { ClientKey, DepositoClient, MadeKey } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { ago } from "../format.ts";
-import { useAnswer } from "../parts/asking.ts";
+import { useQuery } from "../parts/asking.ts";
 import { Confirm } from "../parts/dialog.tsx";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { Time } from "../parts/time.tsx";
-import { TitledTable } from "../parts/titled-table.tsx";
+import { ActionTable } from "../parts/titled-table.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { MakeKey, ShownOnce } from "./make-key.tsx";
+import { CreateKeyDialog, NewSecretDialog } from "./make-key.tsx";
 
 /** The client's further keys: what each may do, a new one, and the end of one. */
 export function Keys({ client }: { readonly client: DepositoClient }) {
-  const { access: words } = text.value;
+  const { access: strings } = text.value;
   const [changes, setChanges] = useState(0);
-  const [isMaking, setMaking] = useState(false);
-  const [made, setMade] = useState<MadeKey>();
-  const [leaving, setLeaving] = useState<ClientKey>();
-  const { answer: keys, error } = useAnswer(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
-  const isLimited = keys?.some((key) => key.keyId === owner.value && !isWhole(key)) === true;
-  const changed = () => setChanges((before) => before + 1);
+  const [isCreating, setCreating] = useState(false);
+  const [created, setCreated] = useState<MadeKey>();
+  const [toRemove, setToRemove] = useState<ClientKey>();
+  const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
+  const isLimited = keys?.some((key) => key.keyId === owner.value && !isUnrestricted(key)) === true;
+  const reload = () => setChanges((previous) => previous + 1);
   return (
     <section>
       <div class="section-head">
-        <h1>{words.title}</h1>
+        <h1>{strings.title}</h1>
         {keys !== undefined && !isLimited && (
-          <button type="button" class="button primary" onClick={() => setMaking(true)}>
-            {words.make}
+          <button type="button" class="button primary" onClick={() => setCreating(true)}>
+            {strings.create}
           </button>
         )}
       </div>
-      <p class="dim">{isLimited ? words.limited : words.help}</p>
-      <ProblemNote error={error} />
-      {keys?.length === 0 && <p>{words.none}</p>}
+      <p class="dim">{isLimited ? strings.limited : strings.help}</p>
+      <ErrorMessage error={error} />
+      {keys?.length === 0 && <p>{strings.none}</p>}
       {keys !== undefined && keys.length > 0 && (
-        <TitledTable label={words.title} titles={[words.name, words.can, words.folder, words.ends, words.lastUsed]}>
+        <ActionTable
+          label={strings.title}
+          titles={[strings.name, strings.can, strings.folder, strings.expires, strings.lastUsed]}
+        >
           {keys.map((key) => (
-            <KeyRow key={key.keyId} of={key} onRemove={isLimited ? undefined : () => setLeaving(key)} />
+            <KeyRow key={key.keyId} accessKey={key} onRemove={isLimited ? undefined : () => setToRemove(key)} />
           ))}
-        </TitledTable>
+        </ActionTable>
       )}
-      {isMaking && (
-        <MakeKey
+      {isCreating && (
+        <CreateKeyDialog
           client={client}
-          onClose={() => setMaking(false)}
-          onMade={(key) => {
-            changed();
-            setMade(key);
+          onClose={() => setCreating(false)}
+          onCreated={(key) => {
+            reload();
+            setCreated(key);
           }}
         />
       )}
-      {made !== undefined && !isMaking && <ShownOnce made={made} onClose={() => setMade(undefined)} />}
-      {leaving !== undefined && (
+      {created !== undefined && !isCreating && (
+        <NewSecretDialog created={created} onClose={() => setCreated(undefined)} />
+      )}
+      {toRemove !== undefined && (
         <Confirm
-          title={words.removeKey(nameOf(leaving))}
-          detail={words.removeKeyDetail}
-          action={words.remove}
-          isGrave
-          onClose={() => setLeaving(undefined)}
-          act={async () => {
-            await client.removeKey(leaving.keyId);
-            changed();
+          title={strings.removeKey(nameOf(toRemove))}
+          detail={strings.removeKeyDetail}
+          action={strings.remove}
+          isDestructive
+          onClose={() => setToRemove(undefined)}
+          onConfirm={async () => {
+            await client.removeKey(toRemove.keyId);
+            reload();
           }}
         />
       )}
@@ -69,23 +74,29 @@ export function Keys({ client }: { readonly client: DepositoClient }) {
   );
 }
 
-function KeyRow({ of: key, onRemove }: { readonly of: ClientKey; readonly onRemove: (() => void) | undefined }) {
-  const { access: words } = text.value;
+function KeyRow({
+  accessKey: key,
+  onRemove,
+}: {
+  readonly accessKey: ClientKey;
+  readonly onRemove: (() => void) | undefined;
+}) {
+  const { access: strings } = text.value;
   const { keyId, label, can, folder, endsAt, lastUsedAt } = key;
   return (
     <tr>
       <th scope="row">
-        {label !== null && plainText(label)}
+        {label !== null && escapeUnprintable(label)}
         <small class="mono">{keyId}</small>
       </th>
-      <td data-title={words.can}>{words.rights[can]}</td>
-      <td data-title={words.folder}>{folder === "" ? words.everywhere : plainText(folder)}</td>
-      <td data-title={words.ends}>{endsAt === null ? words.never : <Time at={endsAt} />}</td>
-      <td data-title={words.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : words.unused}</td>
+      <td data-title={strings.can}>{strings.rights[can]}</td>
+      <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
+      <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>
+      <td data-title={strings.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : strings.unused}</td>
       <td class="act">
         {onRemove !== undefined && (
-          <button type="button" class="button quiet" aria-label={words.removeKey(nameOf(key))} onClick={onRemove}>
-            {words.remove}
+          <button type="button" class="button quiet" aria-label={strings.removeKey(nameOf(key))} onClick={onRemove}>
+            {strings.remove}
           </button>
         )}
       </td>
@@ -94,9 +105,9 @@ function KeyRow({ of: key, onRemove }: { readonly of: ClientKey; readonly onRemo
 }
 
 function nameOf({ label, keyId }: Pick<ClientKey, "label" | "keyId">): string {
-  return plainText(label ?? keyId);
+  return escapeUnprintable(label ?? keyId);
 }
 
-function isWhole({ can, folder, endsAt }: ClientKey): boolean {
+function isUnrestricted({ can, folder, endsAt }: ClientKey): boolean {
   return can === "write" && folder === "" && endsAt === null;
 }

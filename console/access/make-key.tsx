@@ -1,54 +1,54 @@
 import type { DepositoClient, MadeKey, NewKey } from "../../client/index.ts";
 import { CopyButton } from "../parts/copy-button.tsx";
 import { Confirm, Dialog } from "../parts/dialog.tsx";
-import { typedText } from "../parts/form-fields.ts";
+import { fieldValue } from "../parts/form-fields.ts";
 import { text } from "../text/text.ts";
 
 const dayMs = 86_400_000;
 
-interface MakeKeyProps {
+interface CreateKeyDialogProps {
   readonly client: DepositoClient;
   readonly onClose: () => void;
-  readonly onMade: (made: MadeKey) => void;
+  readonly onCreated: (created: MadeKey) => void;
 }
 
-export function MakeKey({ client, onClose, onMade }: MakeKeyProps) {
-  const { access: words } = text.value;
+export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
+  const { access: strings } = text.value;
   return (
     <Confirm
-      title={words.make}
-      detail={words.makeDetail}
-      action={words.make}
+      title={strings.create}
+      detail={strings.createDetail}
+      action={strings.create}
       onClose={onClose}
-      act={async (form) => onMade(await client.addKey(asked(form)))}
+      onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
     >
       <label>
-        <span>{words.label}</span>
+        <span>{strings.label}</span>
         <input name="label" maxLength={200} />
       </label>
       <label>
-        <span>{words.can}</span>
+        <span>{strings.can}</span>
         <select name="can">
-          {Object.entries(words.rights).map(([right, word]) => (
+          {Object.entries(strings.rights).map(([right, optionLabel]) => (
             <option key={right} value={right}>
-              {word}
+              {optionLabel}
             </option>
           ))}
         </select>
       </label>
       <label>
-        <span>{words.folder}</span>
+        <span>{strings.folder}</span>
         <input name="folder" spellcheck={false} autocapitalize="none" aria-describedby="folder-help" />
       </label>
       <p id="folder-help" class="dim">
-        {words.folderHelp}
+        {strings.folderHelp}
       </p>
       <label>
-        <span>{words.ends}</span>
+        <span>{strings.expires}</span>
         <select name="days">
-          {Object.entries(words.terms).map(([days, word]) => (
+          {Object.entries(strings.expiryOptions).map(([days, optionLabel]) => (
             <option key={days} value={days} selected={days === ""}>
-              {word}
+              {optionLabel}
             </option>
           ))}
         </select>
@@ -57,35 +57,35 @@ export function MakeKey({ client, onClose, onMade }: MakeKeyProps) {
   );
 }
 
-function asked(form: HTMLFormElement): NewKey {
-  const [label, folder, days] = [typedText(form, "label"), typedText(form, "folder"), typedText(form, "days")];
+function readKeyForm(form: HTMLFormElement): NewKey {
+  const [label, folder, days] = [fieldValue(form, "label"), fieldValue(form, "folder"), fieldValue(form, "days")];
   return {
     label: label === "" ? null : label,
-    can: typedText(form, "can") as NewKey["can"],
+    can: fieldValue(form, "can") as NewKey["can"],
     folder: folder === "" || folder.endsWith("/") ? folder : `${folder}/`,
     endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
   };
 }
 
 /** Id and secret of a new key, until the person says that they are kept. */
-export function ShownOnce({ made, onClose }: { readonly made: MadeKey; readonly onClose: () => void }) {
-  const { access: words } = text.value;
+export function NewSecretDialog({ created, onClose }: { readonly created: MadeKey; readonly onClose: () => void }) {
+  const { access: strings } = text.value;
   return (
-    <Dialog title={words.made} onClose={onClose}>
-      <p>{words.madeHelp}</p>
+    <Dialog title={strings.created} onClose={onClose}>
+      <p>{strings.createdHelp}</p>
       <dl class="shown-once">
-        <dt>{words.keyId}</dt>
+        <dt>{strings.keyId}</dt>
         <dd>
-          <code>{made.keyId}</code> <CopyButton value={made.keyId} label={words.keyId} />
+          <code>{created.keyId}</code> <CopyButton value={created.keyId} label={strings.keyId} />
         </dd>
-        <dt>{words.secret}</dt>
+        <dt>{strings.secret}</dt>
         <dd>
-          <code>{made.secret}</code> <CopyButton value={made.secret} label={words.secret} />
+          <code>{created.secret}</code> <CopyButton value={created.secret} label={strings.secret} />
         </dd>
       </dl>
       <div class="dialog-actions">
         <button type="button" class="button primary" onClick={onClose}>
-          {words.kept}
+          {strings.secretSaved}
         </button>
       </div>
     </Dialog>

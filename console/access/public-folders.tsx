@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { PublishDialog, PublishingProblem } from "../files/publish-dialog.tsx";
-import { useAnswer } from "../parts/asking.ts";
-import { TitledTable } from "../parts/titled-table.tsx";
+import { useQuery } from "../parts/asking.ts";
+import { ActionTable } from "../parts/titled-table.tsx";
 import { publicFolders, readPublicFolders } from "../state/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { owner } from "../state/session.ts";
@@ -10,21 +10,21 @@ import { text } from "../text/text.ts";
 
 /** What the client shows to everyone, and where. */
 export function PublicFolders() {
-  const [changing, setChanging] = useState<string>();
-  const { error } = useAnswer(owner.value ?? "", readPublicFolders);
-  const { publish: words, share } = text.value;
+  const [editing, setEditing] = useState<string>();
+  const { error } = useQuery(owner.value ?? "", readPublicFolders);
+  const { publish: strings, share } = text.value;
   const folders = publicFolders.value;
   return (
     <section>
-      <h1 class="section-head">{words.all}</h1>
+      <h1 class="section-head">{strings.all}</h1>
       <PublishingProblem error={error} />
-      {folders?.length === 0 && <p class="dim">{words.none}</p>}
+      {folders?.length === 0 && <p class="dim">{strings.none}</p>}
       {folders !== undefined && folders.length > 0 && (
-        <TitledTable label={words.all} titles={[words.folder, share.address, words.everyone]}>
+        <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
           {folders.map(({ folder, name, url, files, list }) => (
             <tr key={folder}>
               <th scope="row">
-                <a href={filesLink(folder)}>{plainText(folder)}</a>
+                <a href={filesLink(folder)}>{escapeUnprintable(folder)}</a>
               </th>
               <td data-title={share.address}>
                 {url === null ? (
@@ -35,22 +35,24 @@ export function PublicFolders() {
                   </a>
                 )}
               </td>
-              <td data-title={words.everyone}>{[words.reads[files], ...(list ? [words.lists] : [])].join(", ")}</td>
+              <td data-title={strings.everyone}>
+                {[strings.reads[files], ...(list ? [strings.lists] : [])].join(", ")}
+              </td>
               <td class="act">
                 <button
                   type="button"
                   class="button quiet"
-                  aria-label={`${words.change}: ${plainText(folder)}`}
-                  onClick={() => setChanging(folder)}
+                  aria-label={`${strings.change}: ${escapeUnprintable(folder)}`}
+                  onClick={() => setEditing(folder)}
                 >
-                  {words.change}
+                  {strings.change}
                 </button>
               </td>
             </tr>
           ))}
-        </TitledTable>
+        </ActionTable>
       )}
-      {changing !== undefined && <PublishDialog folder={changing} onClose={() => setChanging(undefined)} />}
+      {editing !== undefined && <PublishDialog folder={editing} onClose={() => setEditing(undefined)} />}
     </section>
   );
 }

@@ -1,33 +1,33 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { heldBackBy } from "../../client/held-back.ts";
+import { outdatedNodes } from "../../client/held-back.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { bytes, count, list } from "../format.ts";
-import { cluster, contact } from "../state/cluster.ts";
+import { cluster, connection } from "../state/cluster.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 import { Events } from "./events.tsx";
 import { Nodes } from "./nodes.tsx";
 import { Traffic } from "./traffic.tsx";
-import { HeldUp, UnsafeFiles } from "./unsafe-files.tsx";
+import { DrainBlockers, UnsafeFiles } from "./unsafe-files.tsx";
 import { WhatIf } from "./what-if.tsx";
 
 /** The state of the cluster: a summary, then numbers, nodes, traffic and events. */
 export function ClusterView() {
   const status = cluster.value;
-  const { silent, refused } = text.value.contact;
-  const unknown = { connecting: undefined, live: undefined, lost: silent, refused }[contact.value];
+  const { noResponse, refused } = text.value.connection;
+  const connectionTitle = { connecting: undefined, live: undefined, lost: noResponse, refused }[connection.value];
   // Often the only part of the page that is seen: it must not say how things were.
-  const title = unknown ?? (status === undefined ? undefined : healthOf(status, text.value).sentence);
+  const title = connectionTitle ?? (status === undefined ? undefined : healthOf(status, text.value).headline);
   useEffect(() => {
     document.title = title === undefined ? "deposito" : `${title} · deposito`;
   }, [title]);
-  if (status === undefined) return contact.value === "connecting" && <p class="loading">{text.value.loading}</p>;
-  const { tone, sentence, details } = healthOf(status, text.value);
+  if (status === undefined) return connection.value === "connecting" && <p class="loading">{text.value.loading}</p>;
+  const { tone, headline, details } = healthOf(status, text.value);
   return (
     <div class="cluster">
       <section class={`health ${tone}`}>
-        <h1>{sentence}</h1>
+        <h1>{headline}</h1>
         <p>
           {details.map((detail) => (
             <span key={detail}>{detail}</span>
@@ -37,7 +37,7 @@ export function ClusterView() {
       <Totals status={status} />
       <Nodes status={status} />
       <UnsafeFiles status={status} />
-      <HeldUp status={status} />
+      <DrainBlockers status={status} />
       <WhatIf status={status} />
       <div class="side-by-side">
         <Traffic />
@@ -53,61 +53,62 @@ export type Tone = "good" | "busy" | "warn" | "bad";
 export interface Health {
   readonly tone: Tone;
   /** The one thing to know now. */
-  readonly sentence: string;
+  readonly headline: string;
   /** Further facts, the gravest first. */
   readonly details: readonly string[];
 }
 
 /** Sums up the state of a cluster in words, the gravest fact first. */
 export function healthOf(status: ClusterStatusJson, text: Text): Health {
-  const { health: words } = text;
+  const { health: strings } = text;
   const { leader, term, nodes, files, replicas, trouble } = status;
   const findings: (readonly [Tone, string])[] = [];
-  if (leader === null) findings.push(["bad", words.noLeader]);
+  if (leader === null) findings.push(["bad", strings.noLeader]);
   if (trouble !== null) findings.push(["bad", trouble]);
   const unreachable = files.unreadable - files.lost;
-  if (files.lost > 0) findings.push(["bad", words.lost(files.lost)]);
-  if (unreachable > 0) findings.push(["bad", words.unreadable(unreachable)]);
-  if (files.atRisk > 0) findings.push(["warn", words.atRisk(files.atRisk)]);
+  if (files.lost > 0) findings.push(["bad", strings.lost(files.lost)]);
+  if (unreachable > 0) findings.push(["bad", strings.unreadable(unreachable)]);
+  if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
-  if (down.length > 0) findings.push(["warn", words.down(list(down), down.length)]);
-  if (files.short > 0) findings.push(["warn", words.short(files.short)]); // after what may be its reason
-  if (replicas.missing > 0) findings.push(["busy", words.making(replicas.missing)]);
-  if (findings.length === 0) findings.push(["good", files.total === 0 ? words.empty : words.whole(files.total)]);
-  const [[tone, sentence] = ["good", ""] as const, ...others] = findings;
-  const older = heldBackBy(status);
+  if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
+  if (files.short > 0) findings.push(["warn", strings.short(files.short)]); // after what may be its reason
+  if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
+  if (findings.length === 0)
+    findings.push(["good", files.total === 0 ? strings.empty : strings.fullyReplicated(files.total)]);
+  const [[tone, headline] = ["good", ""] as const, ...others] = findings;
+  const older = outdatedNodes(status);
   const up = nodes.filter(({ state }) => state === "up").length;
   return {
     tone,
-    sentence,
+    headline,
     details: [
       ...others.map(([, finding]) => finding),
-      ...(replicas.unplaced > 0 ? [words.unplaced(replicas.unplaced)] : []),
-      leader === null ? words.noLeaderDetail : words.leads(leader, term),
-      words.nodesUp(up, nodes.length),
-      ...(older.length > 0 ? [words.heldBack(list(older))] : []),
-      ...(files.isExact ? [] : [words.counting]),
+      ...(replicas.unplaced > 0 ? [strings.unplaced(replicas.unplaced)] : []),
+      leader === null ? strings.noLeaderDetail : strings.leads(leader, term),
+      strings.nodesUp(up, nodes.length),
+      ...(older.length > 0 ? [strings.upgradePending(list(older))] : []),
+      ...(files.isExact ? [] : [strings.counting]),
     ],
   };
 }
 
 /** The cluster in numbers; those that should be zero stand out when they are not. */
 export function Totals({ status: { files, replicas, nodes } }: { readonly status: ClusterStatusJson }) {
-  const { totals: words } = text.value;
+  const { totals: strings } = text.value;
   const stored = nodes.reduce((sum, node) => sum + (node.bytes ?? 0), 0);
   const free = nodes.reduce((sum, { state, freeBytes }) => sum + (state === "up" ? (freeBytes ?? 0) : 0), 0);
   return (
-    <section aria-label={words.label}>
+    <section aria-label={strings.label}>
       <dl class="totals">
-        <Total name={words.files} value={count(files.total)} />
-        <Total name={words.replicas} value={count(replicas.present)} note={words.ofWanted(replicas.wanted)}>
+        <Total name={strings.files} value={count(files.total)} />
+        <Total name={strings.replicas} value={count(replicas.present)} note={strings.ofWanted(replicas.wanted)}>
           {replicas.missing > 0 && (
-            <progress max={replicas.wanted} value={replicas.present} aria-label={words.replicas} />
+            <progress max={replicas.wanted} value={replicas.present} aria-label={strings.replicas} />
           )}
         </Total>
-        <Total name={words.short} value={count(files.short)} tone={files.short > 0 ? "warn" : "calm"} />
-        <Total name={words.atRisk} value={count(files.atRisk)} tone={files.atRisk > 0 ? "warn" : "calm"} />
-        <Total name={words.stored} value={bytes(stored)} note={words.free(free)} />
+        <Total name={strings.short} value={count(files.short)} tone={files.short > 0 ? "warn" : "calm"} />
+        <Total name={strings.atRisk} value={count(files.atRisk)} tone={files.atRisk > 0 ? "warn" : "calm"} />
+        <Total name={strings.stored} value={bytes(stored)} note={strings.free(free)} />
       </dl>
     </section>
   );

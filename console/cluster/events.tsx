@@ -1,26 +1,26 @@
 import type { ClusterEvent } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { clockTime } from "../format.ts";
-import { type Happening, happenings } from "../state/events.ts";
+import { type EventLogEntry, eventLog } from "../state/events.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 
 /** What changed since the page was opened, the newest first. */
 export function Events() {
-  const { events: words } = text.value;
+  const { events: strings } = text.value;
   return (
     <section class="events" aria-labelledby="events-title">
       <h2 id="events-title" class="section-head">
-        {words.title}
+        {strings.title}
       </h2>
-      {happenings.value.length === 0 ? (
-        <p class="dim">{words.none}</p>
+      {eventLog.value.length === 0 ? (
+        <p class="dim">{strings.none}</p>
       ) : (
         // Scrolled with the keys, too.
         <div class="log" role="log" aria-labelledby="events-title" tabIndex={0}>
           <ol>
-            {happenings.value.map((each) => (
-              <Line key={each.id} happening={each} />
+            {eventLog.value.map((entry) => (
+              <EventRow key={entry.id} entry={entry} />
             ))}
           </ol>
         </div>
@@ -29,12 +29,12 @@ export function Events() {
   );
 }
 
-function Line({ happening: { at, event, files } }: { readonly happening: Happening }) {
+function EventRow({ entry: { at, event, files } }: { readonly entry: EventLogEntry }) {
   return (
     <li class={isBad(event) ? "bad" : undefined}>
       <time dateTime={new Date(at).toISOString()}>{clockTime(at)}</time>
       <span>
-        {files !== undefined && files.size > 1 ? text.value.events.files(files.size) : sentenceFor(event, text.value)}
+        {files !== undefined && files.size > 1 ? text.value.events.files(files.size) : describeEvent(event, text.value)}
       </span>
     </li>
   );
@@ -45,23 +45,23 @@ function isBad(event: ClusterEvent): boolean {
   return event.type === "disconnected" || (event.type === "leader" && event.leader === null);
 }
 
-function sentenceFor(event: ClusterEvent, { events: words }: Text): string {
+function describeEvent(event: ClusterEvent, { events: strings }: Text): string {
   switch (event.type) {
     case "connected":
     case "disconnected":
-      return words.disconnected;
+      return strings.disconnected;
     case "leader":
-      return event.leader === null ? words.noLeader : words.leader(event.leader, event.term);
+      return event.leader === null ? strings.noLeader : strings.leader(event.leader, event.term);
     case "node":
-      return words[event.state](event.id);
+      return strings[event.state](event.id);
     case "member":
-      return words[event.membership](event.id);
+      return strings[event.membership](event.id);
     case "repair":
-      if (event.missing > 0) return words.missing(event.missing);
-      return event.short === 0 ? words.whole : words.stillShort(event.short);
+      if (event.missing > 0) return strings.missing(event.missing);
+      return event.short === 0 ? strings.fullyReplicated : strings.stillShort(event.short);
     case "emptying":
-      return event.present === 0 ? words.emptied(event.id) : words.emptying(event.id, event.present);
+      return event.present === 0 ? strings.emptied(event.id) : strings.emptying(event.id, event.present);
     case "file":
-      return words.file(plainText(event.name), event.present, event.replicas);
+      return strings.file(escapeUnprintable(event.name), event.present, event.replicas);
   }
 }

@@ -10,52 +10,52 @@ type Action = "lead" | "drain" | "keep" | "remove";
 const calls: Readonly<
   Record<Action, (operator: OperatorClient, id: string, form: HTMLFormElement) => Promise<unknown>>
 > = {
-  lead: (by, id) => by.moveLeadership(id),
-  drain: (by, id) => by.drain(id),
-  keep: (by, id) => by.cancelDrain(id),
-  remove: (by, id, form) => by.removeNode(id, { acceptDataLoss: new FormData(form).has("loss") }),
+  lead: (api, id) => api.moveLeadership(id),
+  drain: (api, id) => api.drain(id),
+  keep: (api, id) => api.cancelDrain(id),
+  remove: (api, id, form) => api.removeNode(id, { acceptDataLoss: new FormData(form).has("loss") }),
 };
 
 /** An operator's actions for a node, each with a confirmation. */
 export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson; readonly isLeader: boolean }) {
-  const [chosen, setChosen] = useState<Action>();
-  const { nodes: words, operate } = text.value;
+  const [selected, setSelected] = useState<Action>();
+  const { nodes: strings, nodeActions } = text.value;
   const { id } = node;
   const menuId = `actions-${id}`;
   const details = {
-    lead: operate.leadDetail,
-    drain: operate.drainDetail,
-    keep: operate.keepDetail,
-    remove: operate.removeDetail,
+    lead: nodeActions.leadDetail,
+    drain: nodeActions.drainDetail,
+    keep: nodeActions.keepDetail,
+    remove: nodeActions.removeDetail,
   };
   return (
     <>
-      <button type="button" class="button quiet" popovertarget={menuId} aria-label={words.act(id)}>
+      <button type="button" class="button quiet" popovertarget={menuId} aria-label={strings.actionsLabel(id)}>
         <span aria-hidden="true">⋯</span>
       </button>
       <div id={menuId} class="menu small" popover="auto">
-        {possible(node, isLeader).map((action) => (
-          <button type="button" key={action} popovertarget={menuId} onClick={() => setChosen(action)}>
-            {words[action]}
+        {availableActions(node, isLeader).map((action) => (
+          <button type="button" key={action} popovertarget={menuId} onClick={() => setSelected(action)}>
+            {strings[action]}
           </button>
         ))}
       </div>
-      {chosen !== undefined && (
+      {selected !== undefined && (
         <Confirm
-          title={operate[chosen](id)}
-          detail={details[chosen]}
-          action={words[chosen]}
-          isGrave={chosen === "remove"}
-          onClose={() => setChosen(undefined)}
-          act={async (form) => {
-            if (operator.value !== undefined) await calls[chosen](operator.value, id, form);
+          title={nodeActions[selected](id)}
+          detail={details[selected]}
+          action={strings[selected]}
+          isDestructive={selected === "remove"}
+          onClose={() => setSelected(undefined)}
+          onConfirm={async (form) => {
+            if (operator.value !== undefined) await calls[selected](operator.value, id, form);
             void refreshCluster();
           }}
         >
-          {chosen === "remove" && node.state !== "up" && (
+          {selected === "remove" && node.state !== "up" && (
             <label class="choice">
               <input type="checkbox" name="loss" />
-              <span>{operate.acceptLoss(id)}</span>
+              <span>{nodeActions.acceptLoss(id)}</span>
             </label>
           )}
         </Confirm>
@@ -64,7 +64,7 @@ export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson
   );
 }
 
-function possible({ membership, condition, state }: ClusterNodeJson, isLeader: boolean): readonly Action[] {
+function availableActions({ membership, condition, state }: ClusterNodeJson, isLeader: boolean): readonly Action[] {
   const isUp = state === "up";
   const mayLead = membership === "voter" && isUp && !isLeader;
   const isStaying = condition !== "leaving" && condition !== "lost";

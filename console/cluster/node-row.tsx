@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { ClusterNodeJson } from "../../client/index.ts";
 import { ago, bytes, count, milliseconds, percent } from "../format.ts";
-import { ownNode } from "../state/cluster.ts";
+import { localNode } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { NodeActions } from "./node-actions.tsx";
@@ -13,23 +13,23 @@ interface NodeRowProps {
 
 /** One node: its state, replicas, room, lag and scrub. */
 export function NodeRow({ node, isLeader }: NodeRowProps) {
-  const { nodes: words } = text.value;
+  const { nodes: strings } = text.value;
   const { id, role, zone, condition, membership, state, api, url, version } = node;
   const isCatchingUp = role === "voter" && membership === "learner";
-  const place = [words.roles[role], words.zone(zone), ...(ownNode.value?.id === id ? [words.here] : [])];
-  if (version !== null) place.push(version);
+  const details = [strings.roles[role], strings.zone(zone), ...(localNode.value?.id === id ? [strings.thisNode] : [])];
+  if (version !== null) details.push(version);
   return (
     <tr class={`node ${state} ${condition}`} data-node={id}>
       <th scope="row" title={url ?? `${api.host}:${api.port}`}>
         <strong>{id}</strong>
-        {isLeader && <span class="badge">{words.leader}</span>}
-        <small>{place.join(", ")}</small>
+        {isLeader && <span class="badge">{strings.leader}</span>}
+        <small>{details.join(", ")}</small>
       </th>
       <td class="node-condition">
-        <span>{isCatchingUp ? words.learner : text.value.conditions[condition]}</span>
-        {state !== "up" && node.lastSeen !== null && <small>{words.lastSeen(ago(node.lastSeen))}</small>}
+        <span>{isCatchingUp ? strings.learner : text.value.conditions[condition]}</span>
+        {state !== "up" && node.lastSeen !== null && <small>{strings.lastSeen(ago(node.lastSeen))}</small>}
       </td>
-      {node.raft === null ? <td colSpan={5}>{words.silent}</td> : <Numbers node={node} isLeader={isLeader} />}
+      {node.raft === null ? <td colSpan={5}>{strings.noStatus}</td> : <NodeStats node={node} isLeader={isLeader} />}
       {operator.value !== undefined && (
         <td class="node-actions">
           <NodeActions node={node} isLeader={isLeader} />
@@ -40,26 +40,29 @@ export function NodeRow({ node, isLeader }: NodeRowProps) {
 }
 
 /** The node's last status, without facts that hold only while it is up. */
-function Numbers({ node, isLeader }: NodeRowProps) {
-  const { nodes: words } = text.value;
+function NodeStats({ node, isLeader }: NodeRowProps) {
+  const { nodes: strings } = text.value;
   const { replicas, progress, raft, scrub, state } = node;
   const { present, missing, doomed } = replicas;
-  const changes = [...(missing > 0 ? [words.toMake(missing)] : []), ...(doomed > 0 ? [words.toDelete(doomed)] : [])];
+  const changes = [
+    ...(missing > 0 ? [strings.toCreate(missing)] : []),
+    ...(doomed > 0 ? [strings.toDelete(doomed)] : []),
+  ];
   const lag = progress?.lag ?? 0;
   const isUp = state === "up";
   return (
     <>
       <Disk node={node} />
-      <Cell name={words.replicas} note={changes.join(", ")}>
+      <Cell name={strings.replicas} note={changes.join(", ")}>
         {count(present)}
       </Cell>
-      <Cell name={words.behind}>
-        {isUp && (isLeader ? words.leads : lag === 0 ? words.upToDate : words.entries(lag))}
+      <Cell name={strings.behind}>
+        {isUp && (isLeader ? strings.leads : lag === 0 ? strings.upToDate : strings.entries(lag))}
       </Cell>
-      <Cell name={words.sync} note={isUp && raft !== null && words.longest(milliseconds(raft.syncs.longestMs))}>
+      <Cell name={strings.sync} note={isUp && raft !== null && strings.longest(milliseconds(raft.syncs.longestMs))}>
         {isUp && raft !== null && milliseconds(raft.syncs.meanMs)}
       </Cell>
-      <Cell name={words.verified} note={isUp && scrub !== null && words.since(ago(scrub.uncheckedSince))}>
+      <Cell name={strings.verified} note={isUp && scrub !== null && strings.since(ago(scrub.uncheckedSince))}>
         {isUp && scrub !== null && percent(scrub.done)}
       </Cell>
     </>
@@ -67,17 +70,17 @@ function Numbers({ node, isLeader }: NodeRowProps) {
 }
 
 function Disk({ node }: { readonly node: ClusterNodeJson }) {
-  const { nodes: words } = text.value;
+  const { nodes: strings } = text.value;
   const used = node.bytes ?? 0;
   const free = node.freeBytes ?? 0;
   const isFull = node.takesBytes === false;
   return (
     <td class={isFull ? "disk full" : "disk"}>
       <span class="disk-words">
-        <span>{words.stored(bytes(used))}</span>
-        <span class="dim">{isFull ? <em>{words.full}</em> : words.free(bytes(free))}</span>
+        <span>{strings.stored(bytes(used))}</span>
+        <span class="dim">{isFull ? <em>{strings.full}</em> : strings.free(bytes(free))}</span>
       </span>
-      <meter min={0} max={Math.max(used + free, 1)} value={used} aria-label={words.stored(bytes(used))} />
+      <meter min={0} max={Math.max(used + free, 1)} value={used} aria-label={strings.stored(bytes(used))} />
     </td>
   );
 }

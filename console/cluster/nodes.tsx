@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { Confirm } from "../parts/dialog.tsx";
-import { typedText } from "../parts/form-fields.ts";
+import { fieldValue } from "../parts/form-fields.ts";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -9,27 +9,27 @@ import { NodeRow } from "./node-row.tsx";
 
 export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
   const [isAdding, setAdding] = useState(false);
-  const { nodes: words } = text.value;
+  const { nodes: strings } = text.value;
   return (
     <section aria-labelledby="nodes-title">
       <div class="section-head">
-        <h2 id="nodes-title">{words.title}</h2>
+        <h2 id="nodes-title">{strings.title}</h2>
         {operator.value !== undefined && (
           <button type="button" class="button quiet" onClick={() => setAdding(true)}>
-            {words.add}
+            {strings.add}
           </button>
         )}
       </div>
       <table class="nodes" aria-labelledby="nodes-title">
         <thead>
           <tr>
-            <th scope="col">{words.node}</th>
-            <th scope="col">{words.condition}</th>
-            <th scope="col">{words.disk}</th>
-            <th scope="col">{words.replicas}</th>
-            <th scope="col">{words.behind}</th>
-            <th scope="col">{words.sync}</th>
-            <th scope="col">{words.verified}</th>
+            <th scope="col">{strings.node}</th>
+            <th scope="col">{strings.condition}</th>
+            <th scope="col">{strings.disk}</th>
+            <th scope="col">{strings.replicas}</th>
+            <th scope="col">{strings.behind}</th>
+            <th scope="col">{strings.sync}</th>
+            <th scope="col">{strings.verified}</th>
             {operator.value !== undefined && <td />}
           </tr>
         </thead>
@@ -46,24 +46,24 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
 
 /** Adds a node that was started and is waiting. */
 export function AddNode({ onClose }: { readonly onClose: () => void }) {
-  const { operate: words, nodes } = text.value;
+  const { nodeActions: strings, nodes } = text.value;
   const add = async (form: HTMLFormElement) => {
-    const peer = { host: typedText(form, "host"), port: Number(typedText(form, "port")) };
-    await operator.value?.addNode({ id: typedText(form, "id"), peer });
+    const peer = { host: fieldValue(form, "host"), port: Number(fieldValue(form, "port")) };
+    await operator.value?.addNode({ id: fieldValue(form, "id"), peer });
     void refreshCluster();
   };
   return (
-    <Confirm title={words.add} detail={words.addDetail} action={nodes.add} onClose={onClose} act={add}>
+    <Confirm title={strings.add} detail={strings.addDetail} action={nodes.add} onClose={onClose} onConfirm={add}>
       <label>
-        <span>{words.id}</span>
+        <span>{strings.id}</span>
         <input name="id" required pattern="[a-z0-9][a-z0-9\-]{0,31}" placeholder="n4" spellcheck={false} />
       </label>
       <label>
-        <span>{words.peerHost}</span>
+        <span>{strings.peerHost}</span>
         <input name="host" required maxLength={255} spellcheck={false} />
       </label>
       <label>
-        <span>{words.peerPort}</span>
+        <span>{strings.peerPort}</span>
         <input name="port" required type="number" min={1} max={65_535} />
       </label>
     </Confirm>

@@ -8,55 +8,56 @@ type Kind = "deposits" | "retrievals";
 /** How much was deposited and retrieved in the last quarter of an hour, and how long it takes now. */
 export function Traffic() {
   useEffect(followTraffic, []);
-  const { traffic: words } = text.value;
+  const { traffic: strings } = text.value;
   const newest = samples.value.at(-1);
   return (
     <section class="traffic" aria-labelledby="traffic-title">
       <div class="section-head">
-        <h2 id="traffic-title">{words.title}</h2>
+        <h2 id="traffic-title">{strings.title}</h2>
         {newest !== undefined && <time class="dim">{clockTime(newest.at)}</time>}
       </div>
-      <Strip kind="deposits" />
-      <Strip kind="retrievals" />
+      <RateChart kind="deposits" />
+      <RateChart kind="retrievals" />
     </section>
   );
 }
 
 /** A quantity over time, drawn low and wide. */
-function Strip({ kind }: { readonly kind: Kind }) {
-  const { traffic: words } = text.value;
+function RateChart({ kind }: { readonly kind: Kind }) {
+  const { traffic: strings } = text.value;
   const { perSecond = 0, medianMs = null, p99Ms = null } = samples.value.at(-1)?.[kind] ?? {};
-  const most = Math.max(...samples.value.map((sample) => sample[kind].perSecond), 0);
-  const delays =
+  const peak = Math.max(...samples.value.map((sample) => sample[kind].perSecond), 0);
+  const latencies =
     medianMs === null || p99Ms === null
-      ? [words.idle]
-      : [words.median(milliseconds(medianMs)), words.p99(milliseconds(p99Ms))];
+      ? [strings.idle]
+      : [strings.median(milliseconds(medianMs)), strings.p99(milliseconds(p99Ms))];
   return (
     <div class="strip">
       <div class="strip-head">
-        <h3>{words[kind]}</h3>
-        {[words.perSecond(rate(perSecond)), words.most(rate(most)), ...delays].map((value) => (
+        <h3>{strings[kind]}</h3>
+        {[strings.perSecond(rate(perSecond)), strings.peak(rate(peak)), ...latencies].map((value) => (
           <p key={value}>{value}</p>
         ))}
       </div>
       <svg viewBox="0 0 1000 100" preserveAspectRatio="none" aria-hidden="true">
-        <polygon points={outlineOf(samples.value, kind, most)} vector-effect="non-scaling-stroke" />
+        <polygon points={polygonPoints(samples.value, kind, peak)} vector-effect="non-scaling-stroke" />
       </svg>
     </div>
   );
 }
 
 /** The shortest time that is shown, so that the first samples are not stretched over the whole width. */
-const leastMs = 60_000;
+const minSpanMs = 60_000;
 
 /** The corners of the area under the rate, 1000 wide and 100 high. */
-function outlineOf(shown: readonly Sample[], kind: Kind, most: number): string {
+function polygonPoints(shown: readonly Sample[], kind: Kind, peak: number): string {
   const times = shown.map(({ at }) => Date.parse(at));
   const to = times.at(-1) ?? 0;
-  const widthMs = Math.max(to - (times[0] ?? 0), leastMs);
-  const across = (time: number) => Math.round(1000 - (1000 * (to - time)) / widthMs);
-  const corners = shown.map(
-    (sample, at) => `${across(times[at] ?? to)},${Math.round(100 - (98 * sample[kind].perSecond) / Math.max(most, 1))}`,
+  const widthMs = Math.max(to - (times[0] ?? 0), minSpanMs);
+  const toX = (time: number) => Math.round(1000 - (1000 * (to - time)) / widthMs);
+  const points = shown.map(
+    (sample, index) =>
+      `${toX(times[index] ?? to)},${Math.round(100 - (98 * sample[kind].perSecond) / Math.max(peak, 1))}`,
   );
-  return [`${across(times[0] ?? to)},100`, ...corners, "1000,100"].join(" ");
+  return [`${toX(times[0] ?? to)},100`, ...points, "1000,100"].join(" ");
 }

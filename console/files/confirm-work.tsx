@@ -1,27 +1,27 @@
 import { useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { bytes } from "../format.ts";
-import { useAnswer } from "../parts/asking.ts";
+import { useQuery } from "../parts/asking.ts";
 import { Confirm } from "../parts/dialog.tsx";
-import { typedText } from "../parts/form-fields.ts";
-import { mostReplicas } from "../state/cluster.ts";
+import { fieldValue } from "../parts/form-fields.ts";
+import { maxReplicas } from "../state/cluster.ts";
 import type { Entry } from "../state/entries.ts";
-import { keptDays } from "../state/kept.ts";
+import { undoDays } from "../state/kept.ts";
 import { folder } from "../state/route.ts";
 import { client } from "../state/session.ts";
-import { doWork, type Target } from "../state/work.ts";
+import { runBatch, type Target } from "../state/work.ts";
 import { text } from "../text/text.ts";
-import type { ChosenSum } from "./chosen.tsx";
+import type { SelectionTotals } from "./chosen.tsx";
 
 // The questions before something happens to all that was chosen.
 
-interface QuestionProps {
+interface BatchDialogProps {
   readonly entries: readonly Entry[];
-  readonly sum: Pick<ChosenSum, "files" | "size">;
+  readonly sum: Pick<SelectionTotals, "files" | "size">;
   readonly onClose: () => void;
 }
 
-interface RemoveProps extends Omit<QuestionProps, "entries"> {
+interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
   readonly entries: readonly (Entry | Target)[];
   /** Of a single file. */
   readonly title?: string;
@@ -29,44 +29,48 @@ interface RemoveProps extends Omit<QuestionProps, "entries"> {
 }
 
 export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
-  const { choice, file } = text.value;
+  const { selection, file } = text.value;
   // A key may not ask for the rules, and older nodes have none.
-  const { key, answer: rules } = useAnswer("rules", async (signal) => client.peek()?.rules.list({ signal }));
-  const days = keptDays(entries, rules);
-  const detail = days === undefined ? choice.maybeKept : days === 0 ? choice.notKept : choice.kept(days);
+  const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
+  const days = undoDays(entries, rules);
+  const detail = days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(days);
   return (
     <Confirm
-      title={title ?? choice.deleteTitle(sum.files, bytes(sum.size))}
+      title={title ?? selection.deleteTitle(sum.files, bytes(sum.size))}
       detail={key === undefined ? "" : detail}
       action={file.delete}
-      isGrave
+      isDestructive
       onClose={onClose}
-      act={async () => {
-        void doWork(entries, { type: "remove", isKept: days !== undefined && days > 0 }, sum.files);
+      onConfirm={async () => {
+        void runBatch(entries, { type: "remove", canUndo: days !== undefined && days > 0 }, sum.files);
         onRemove?.();
       }}
     />
   );
 }
 
-export function ConfirmKeep({ entries, sum, onClose }: QuestionProps & { readonly sum: ChosenSum }) {
-  const [replicas, setReplicas] = useState(Math.min(2, mostReplicas.value));
-  const { choice, file, files } = text.value;
-  const more = sum.size * replicas - sum.stored;
+export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps & { readonly sum: SelectionTotals }) {
+  const [replicas, setReplicas] = useState(Math.min(2, maxReplicas.value));
+  const { selection, file, files } = text.value;
+  const extraBytes = sum.size * replicas - sum.stored;
   return (
     <Confirm
-      title={choice.keepTitle(sum.files, bytes(sum.size))}
-      detail={more === 0 ? file.plan.none : (more > 0 ? choice.takes : choice.frees)(bytes(Math.abs(more)))}
+      title={selection.keepTitle(sum.files, bytes(sum.size))}
+      detail={
+        extraBytes === 0
+          ? file.plan.none
+          : (extraBytes > 0 ? selection.takes : selection.frees)(bytes(Math.abs(extraBytes)))
+      }
       action={file.apply(replicas)}
       onClose={onClose}
-      act={async () => void doWork(entries, { type: "keep", replicas }, sum.files)}
+      onConfirm={async () => void runBatch(entries, { type: "keep", replicas }, sum.files)}
     >
       <label>
         <span>{file.wanted}</span>
         <select value={replicas} onChange={({ currentTarget }) => setReplicas(Number(currentTarget.value))}>
-          {Array.from({ length: mostReplicas.value }, (_, at) => (
-            <option key={at} value={at + 1}>
-              {files.count(at + 1)}
+          {Array.from({ length: maxReplicas.value }, (_, index) => (
+            <option key={index} value={index + 1}>
+              {files.count(index + 1)}
             </option>
           ))}
         </select>
@@ -76,28 +80,28 @@ export function ConfirmKeep({ entries, sum, onClose }: QuestionProps & { readonl
 }
 
 /** Asks for the folder that everything goes to; folders that are there are offered while it is typed. */
-export function ConfirmMove({ entries, sum, onClose }: QuestionProps) {
+export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
   const from = folder.value ?? "";
   const [typed, setTyped] = useState(from);
   const parent = typed.slice(0, typed.lastIndexOf("/") + 1);
-  const { answer: known = [] } = useAnswer(parent, async (signal) => {
+  const { data: suggestions = [] } = useQuery(parent, async (signal) => {
     const page = await client.peek()?.page({ prefix: parent, delimiter: "/", limit: 1000, signal });
     return page?.prefixes ?? [];
   });
-  const { choice } = text.value;
+  const { selection } = text.value;
   const to = typed === "" || typed.endsWith("/") ? typed : `${typed}/`;
   const isInside = entries.some(({ type, name }) => type === "folder" && to.startsWith(name));
   return (
     <Confirm
-      title={choice.moveTitle(sum.files, bytes(sum.size))}
-      detail={isInside ? choice.intoItself : choice.moveDetail}
-      action={choice.move}
+      title={selection.moveTitle(sum.files, bytes(sum.size))}
+      detail={isInside ? selection.intoItself : selection.moveDetail}
+      action={selection.move}
       isReady={to !== from && !isInside}
       onClose={onClose}
-      act={async () => void doWork(entries, { type: "move", from, to }, sum.files)}
+      onConfirm={async () => void runBatch(entries, { type: "move", from, to }, sum.files)}
     >
       <label>
-        <span>{choice.toFolder}</span>
+        <span>{selection.toFolder}</span>
         <input
           name="folder"
           list="known-folders"
@@ -108,7 +112,7 @@ export function ConfirmMove({ entries, sum, onClose }: QuestionProps) {
         />
       </label>
       <datalist id="known-folders">
-        {known.map((name) => (
+        {suggestions.map((name) => (
           <option key={name} value={name} />
         ))}
       </datalist>
@@ -116,33 +120,33 @@ export function ConfirmMove({ entries, sum, onClose }: QuestionProps) {
   );
 }
 
-export function ConfirmRename({ entries: [entry], onClose }: QuestionProps) {
-  const { choice } = text.value;
+export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
+  const { selection } = text.value;
   const from = folder.value ?? "";
   if (entry === undefined) return null;
-  const end = entry.type === "folder" ? "/" : "";
-  const own = entry.name.slice(from.length, end === "" ? undefined : -1);
+  const suffix = entry.type === "folder" ? "/" : "";
+  const baseName = entry.name.slice(from.length, suffix === "" ? undefined : -1);
   return (
     <Confirm
-      title={choice.renameTitle(plainText(own))}
-      detail={choice.renameDetail}
-      action={choice.rename}
+      title={selection.renameTitle(escapeUnprintable(baseName))}
+      detail={selection.renameDetail}
+      action={selection.rename}
       onClose={onClose}
-      act={async (form) => {
-        const name = typedText(form, "name");
-        if (name !== "" && name !== own)
-          void doWork([entry], { type: "move", from: entry.name, to: `${from}${name}${end}` }, 1);
+      onConfirm={async (form) => {
+        const name = fieldValue(form, "name");
+        if (name !== "" && name !== baseName)
+          void runBatch([entry], { type: "move", from: entry.name, to: `${from}${name}${suffix}` }, 1);
       }}
     >
       <label>
-        <span>{choice.newName}</span>
+        <span>{selection.newName}</span>
         <input
           name="name"
           required
-          value={own}
+          value={baseName}
           spellcheck={false}
           autocapitalize="none"
-          onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, endOfStem(own))}
+          onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, extensionStart(baseName))}
         />
       </label>
     </Confirm>
@@ -150,7 +154,7 @@ export function ConfirmRename({ entries: [entry], onClose }: QuestionProps) {
 }
 
 /** Where the ending of a name begins, which mostly stays. */
-function endOfStem(name: string): number {
+function extensionStart(name: string): number {
   const dot = name.lastIndexOf(".");
   return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
 }

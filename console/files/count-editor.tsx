@@ -1,37 +1,37 @@
 import { useState } from "preact/hooks";
 import type { EditPlanJson, FileRecordJson } from "../../client/index.ts";
 import { count, list } from "../format.ts";
-import { useAnswer, useAttempt } from "../parts/asking.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
-import { mostReplicas } from "../state/cluster.ts";
-import { noteChange } from "../state/listing.ts";
+import { useAction, useQuery } from "../parts/asking.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
+import { maxReplicas } from "../state/cluster.ts";
+import { applyChange } from "../state/listing.ts";
 import { client } from "../state/session.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 
 /** Changes the replica count, after showing what that would copy and free. */
-export function CountEditor({ record }: { readonly record: FileRecordJson }) {
+export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson }) {
   const { name, replicas, version } = record;
   const [wanted, setWanted] = useState(replicas);
-  const { error, attempt } = useAttempt();
+  const { error, run } = useAction();
   // What the count would bring about, asked of the node whenever another one is considered.
-  const asked = useAnswer(String(wanted), async (signal) =>
+  const query = useQuery(String(wanted), async (signal) =>
     wanted === replicas ? undefined : await client.peek()?.planEdit(name, { replicas: wanted }, { signal }),
   );
-  const { answer, error: planError } = asked.key === String(wanted) ? asked : {};
-  const plan = planError === undefined ? answer : undefined; // after an error the answer is that for another count
-  const { file: words } = text.value;
+  const { data, error: planError } = query.key === String(wanted) ? query : {};
+  const plan = planError === undefined ? data : undefined; // after an error the answer is that for another count
+  const { file: strings } = text.value;
   const apply = async () => {
     const changed = await client.value?.edit(name, { replicas: wanted }, { ifMatch: `"v${version}"` });
-    if (changed !== undefined) noteChange(name, changed);
+    if (changed !== undefined) applyChange(name, changed);
   };
   return (
     <div class="count-editor">
-      <div class="stepper" role="group" aria-label={words.wanted}>
+      <div class="stepper" role="group" aria-label={strings.wanted}>
         <button
           type="button"
           class="button"
-          aria-label={words.fewer}
+          aria-label={strings.fewer}
           disabled={wanted <= 1}
           onClick={() => setWanted(wanted - 1)}
         >
@@ -41,8 +41,8 @@ export function CountEditor({ record }: { readonly record: FileRecordJson }) {
         <button
           type="button"
           class="button"
-          aria-label={words.more}
-          disabled={wanted >= mostReplicas.value}
+          aria-label={strings.more}
+          disabled={wanted >= maxReplicas.value}
           onClick={() => setWanted(wanted + 1)}
         >
           <span aria-hidden="true">+</span>
@@ -50,15 +50,10 @@ export function CountEditor({ record }: { readonly record: FileRecordJson }) {
       </div>
       {wanted !== replicas && (
         <>
-          {plan !== undefined && <p class="plan">{sentencesFor(plan, text.value).join(" ")}</p>}
-          <ProblemNote error={error ?? planError} />
-          <button
-            type="button"
-            class="button primary"
-            disabled={plan === undefined}
-            onClick={() => void attempt(apply)}
-          >
-            {words.apply(wanted)}
+          {plan !== undefined && <p class="plan">{describePlan(plan, text.value).join(" ")}</p>}
+          <ErrorMessage error={error ?? planError} />
+          <button type="button" class="button primary" disabled={plan === undefined} onClick={() => void run(apply)}>
+            {strings.apply(wanted)}
           </button>
         </>
       )}
@@ -66,13 +61,13 @@ export function CountEditor({ record }: { readonly record: FileRecordJson }) {
   );
 }
 
-function sentencesFor({ bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlanJson, { file }: Text): readonly string[] {
-  const { plan: words } = file;
-  const nodesOf = (rooms: EditPlanJson["copyTo"]) => list(rooms.map(({ node }) => node));
+function describePlan({ bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlanJson, { file }: Text): readonly string[] {
+  const { plan: strings } = file;
+  const nodesOf = (targets: EditPlanJson["copyTo"]) => list(targets.map(({ node }) => node));
   const sentences = [
-    ...(copyTo.length > 0 ? [words.copy(bytesToCopy, nodesOf(copyTo))] : []),
-    ...copyTo.flatMap(({ node, roomAfter }) => (roomAfter === null ? [] : [words.room(node, roomAfter)])),
-    ...(freeOn.length > 0 ? [words.free(bytesToFree, nodesOf(freeOn))] : []),
+    ...(copyTo.length > 0 ? [strings.copy(bytesToCopy, nodesOf(copyTo))] : []),
+    ...copyTo.flatMap(({ node, roomAfter }) => (roomAfter === null ? [] : [strings.freeAfter(node, roomAfter)])),
+    ...(freeOn.length > 0 ? [strings.free(bytesToFree, nodesOf(freeOn))] : []),
   ];
-  return sentences.length === 0 ? [words.none] : sentences;
+  return sentences.length === 0 ? [strings.none] : sentences;
 }

@@ -1,59 +1,61 @@
 import { useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { bytes } from "../format.ts";
-import { useAnswer } from "../parts/asking.ts";
+import { useQuery } from "../parts/asking.ts";
 import { Confirm } from "../parts/dialog.tsx";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { Time } from "../parts/time.tsx";
-import { firstOf } from "../state/first-of.ts";
+import { take } from "../state/first-of.ts";
 import { client } from "../state/session.ts";
-import { doWork } from "../state/work.ts";
+import { runBatch } from "../state/work.ts";
 import { text } from "../text/text.ts";
 
-const mostRead = 10_000;
-const mostShown = 500;
+const maxRead = 10_000;
+const maxShown = 500;
 
 /** The files that were deleted in a folder and are still kept, the last ones first: to be brought back. */
 export function DeletedFiles({ folder, onClose }: { readonly folder: string; readonly onClose: () => void }) {
-  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  const { answer: deleted, error } = useAnswer(folder, async (signal) => {
-    const known = client.peek()?.versions.list({ prefix: folder, deleted: true, signal });
-    const all = known === undefined ? [] : await firstOf(known, mostRead);
+  const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
+  const { data: deleted, error } = useQuery(folder, async (signal) => {
+    const versions = client.peek()?.versions.list({ prefix: folder, deleted: true, signal });
+    const all = versions === undefined ? [] : await take(versions, maxRead);
     return all.toSorted((one, other) => (other.endedAt ?? "").localeCompare(one.endedAt ?? ""));
   });
-  const { deleted: words, history, loading } = text.value;
-  const shown = (deleted ?? []).slice(0, mostShown);
-  const pick = (names: readonly string[], isWanted: boolean) =>
-    setPicked(new Set(isWanted ? [...picked, ...names] : [...picked].filter((name) => !names.includes(name))));
+  const { deleted: strings, history, loading } = text.value;
+  const shown = (deleted ?? []).slice(0, maxShown);
+  const select = (names: readonly string[], isSelected: boolean) =>
+    setSelected(new Set(isSelected ? [...selected, ...names] : [...selected].filter((name) => !names.includes(name))));
   const restore = async () => {
-    const targets = shown.filter(({ name }) => picked.has(name)).map((each) => ({ ...each, etag: "" }));
-    void doWork(targets, { type: "restore" }, targets.length);
+    const targets = shown.filter(({ name }) => selected.has(name)).map((version) => ({ ...version, etag: "" }));
+    void runBatch(targets, { type: "restore" }, targets.length);
   };
   return (
     <Confirm
-      title={words.title}
-      detail={deleted === undefined && error === undefined ? loading : words.detail(deleted?.length ?? 0, shown.length)}
-      action={history.bringBack}
-      isReady={picked.size > 0}
+      title={strings.title}
+      detail={
+        deleted === undefined && error === undefined ? loading : strings.detail(deleted?.length ?? 0, shown.length)
+      }
+      action={history.restore}
+      isReady={selected.size > 0}
       onClose={onClose}
-      act={restore}
+      onConfirm={restore}
     >
-      <ProblemNote error={error} />
+      <ErrorMessage error={error} />
       {shown.length > 0 && (
-        <ul class="deleted-files" aria-label={words.title} tabIndex={0}>
+        <ul class="deleted-files" aria-label={strings.title} tabIndex={0}>
           <li>
             <label class="choice">
               <input
                 type="checkbox"
-                checked={picked.size === shown.length}
+                checked={selected.size === shown.length}
                 onChange={({ currentTarget: { checked } }) =>
-                  pick(
+                  select(
                     shown.map(({ name }) => name),
                     checked,
                   )
                 }
               />
-              <span>{words.all}</span>
+              <span>{strings.all}</span>
             </label>
           </li>
           {shown.map(({ name, size, endedAt }) => (
@@ -61,10 +63,10 @@ export function DeletedFiles({ folder, onClose }: { readonly folder: string; rea
               <label class="choice">
                 <input
                   type="checkbox"
-                  checked={picked.has(name)}
-                  onChange={({ currentTarget: { checked } }) => pick([name], checked)}
+                  checked={selected.has(name)}
+                  onChange={({ currentTarget: { checked } }) => select([name], checked)}
                 />
-                <span class="name">{plainText(name.slice(folder.length))}</span>
+                <span class="name">{escapeUnprintable(name.slice(folder.length))}</span>
                 <span class="dim">
                   {bytes(size)}, {endedAt !== null && <Time at={endedAt} />}
                 </span>

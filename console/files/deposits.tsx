@@ -1,16 +1,16 @@
 import { signal } from "@preact/signals";
 import { DepositoProblem } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { percent } from "../format.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
-import { type Deposit, mayStop, type Stage } from "../state/deposit-stage.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
+import { canStop, type Deposit, type DepositStage } from "../state/deposit-stage.ts";
 import { deposits, dismissFinished, finished, retry, stop } from "../state/deposits.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 
 /** Those that need a decision come first; there may be thousands of others. */
-const mostShown = 50;
-const urgency: readonly Stage["type"][] = [
+const maxShown = 50;
+const stageOrder: readonly DepositStage["type"][] = [
   "exists",
   "failed",
   "cut-off",
@@ -24,164 +24,169 @@ const urgency: readonly Stage["type"][] = [
   "stopped",
 ];
 
-const linesId = "deposit-lines";
+const listId = "deposit-lines";
 /** In a lower window, as with large letters, the lines would hide the page. */
-const lowPx = 500;
+const minExpandedHeightPx = 500;
 /** What the user wants; otherwise the lines are there while they help. */
-const isFoldedByUser = signal<boolean | undefined>(undefined);
+const isCollapsedByUser = signal<boolean | undefined>(undefined);
 
 /** The deposits of this page, with their progress. */
-export function Deposits() {
+export function DepositTray() {
   const all = deposits.value;
-  const { deposits: words } = text.value;
+  const { deposits: strings } = text.value;
   if (all.length === 0) return null;
-  const over = finished.value.length;
+  const finishedCount = finished.value.length;
   const conflicts = all.filter(({ stage }) => stage.type === "exists");
   const failures = all.filter(({ stage }) => stage.type === "failed");
   const undecided = conflicts.length + failures.length;
-  const open = all.filter(mayStop);
-  const isFolded = isFoldedByUser.value ?? (over === all.length || innerHeight < lowPx);
+  const stoppable = all.filter(canStop);
+  const isCollapsed = isCollapsedByUser.value ?? (finishedCount === all.length || innerHeight < minExpandedHeightPx);
   return (
     <section class="tray deposits" aria-labelledby="deposits-title">
       <header>
         <h2 id="deposits-title">
-          <span role="status">{over === all.length ? ended(all, text.value) : words.underWay(over, all.length)}</span>
-          {undecided > 0 && <em> {words.undecided(undecided)}</em>}
+          <span role="status">
+            {finishedCount === all.length ? summarize(all, text.value) : strings.progress(finishedCount, all.length)}
+          </span>
+          {undecided > 0 && <em> {strings.undecided(undecided)}</em>}
         </h2>
         {conflicts.length > 1 && (
           <button type="button" class="button quiet" onClick={() => retry(conflicts)}>
-            {words.replaceAll(conflicts.length)}
+            {strings.replaceAll(conflicts.length)}
           </button>
         )}
         {conflicts.length > 1 && (
           <button type="button" class="button quiet" onClick={() => stop(conflicts)}>
-            {words.skipAll(conflicts.length)}
+            {strings.skipAll(conflicts.length)}
           </button>
         )}
         {failures.length > 1 && (
           <button type="button" class="button quiet" onClick={() => retry(failures)}>
-            {words.retryAll}
+            {strings.retryAll}
           </button>
         )}
-        {open.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => stop(open)}>
-            {words.stopAll}
+        {stoppable.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => stop(stoppable)}>
+            {strings.stopAll}
           </button>
         )}
-        {over > 0 && (
+        {finishedCount > 0 && (
           <button type="button" class="button quiet" onClick={dismissFinished}>
-            {words.dismiss}
+            {strings.dismiss}
           </button>
         )}
         <button
           type="button"
           class="button quiet"
-          aria-expanded={!isFolded}
-          aria-controls={linesId}
+          aria-expanded={!isCollapsed}
+          aria-controls={listId}
           onClick={() => {
-            isFoldedByUser.value = !isFolded;
+            isCollapsedByUser.value = !isCollapsed;
           }}
         >
-          {isFolded ? words.unfold : words.fold}
+          {isCollapsed ? strings.expand : strings.collapse}
         </button>
       </header>
-      <progress max={all.length} value={over} aria-labelledby="deposits-title" />
+      <progress max={all.length} value={finishedCount} aria-labelledby="deposits-title" />
       {/* Scrolled with the keys, too. */}
-      <ul id={linesId} aria-labelledby="deposits-title" tabIndex={0} hidden={isFolded}>
+      <ul id={listId} aria-labelledby="deposits-title" tabIndex={0} hidden={isCollapsed}>
         {all
-          .toSorted((one, other) => urgency.indexOf(one.stage.type) - urgency.indexOf(other.stage.type))
-          .slice(0, mostShown)
-          .map((each) => (
-            <Line key={each.id} deposit={each} />
+          .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
+          .slice(0, maxShown)
+          .map((deposit) => (
+            <DepositRow key={deposit.id} deposit={deposit} />
           ))}
-        {all.length > mostShown && <li class="dim">{words.others(all.length - mostShown)}</li>}
+        {all.length > maxShown && <li class="dim">{strings.others(all.length - maxShown)}</li>}
       </ul>
     </section>
   );
 }
 
 /** What became of them, without what did not happen. */
-function ended(all: readonly Deposit[], { deposits: words }: Text): string {
+function summarize(all: readonly Deposit[], { deposits: strings }: Text): string {
   const kept = all.filter(({ stage }) => stage.type === "kept").length;
   const stopped = all.filter(({ stage }) => stage.type === "stopped").length;
   const done = all.length - kept - stopped;
   const parts = [
-    ...(done > 0 ? [words.allDone(done)] : []),
-    ...(kept > 0 ? [words.allKept(kept)] : []),
-    ...(stopped > 0 ? [words.allStopped(stopped)] : []),
+    ...(done > 0 ? [strings.allDone(done)] : []),
+    ...(kept > 0 ? [strings.allKept(kept)] : []),
+    ...(stopped > 0 ? [strings.allStopped(stopped)] : []),
   ];
   return parts.join(", ");
 }
 
-function Line({ deposit }: { readonly deposit: Deposit }) {
+function DepositRow({ deposit }: { readonly deposit: Deposit }) {
   const { name, stage, file } = deposit;
-  const shownName = plainText(name);
-  const { deposits: words } = text.value;
-  const isUnderWay = mayStop(deposit) && stage.type !== "exists" && stage.type !== "failed";
+  const displayName = escapeUnprintable(name);
+  const { deposits: strings } = text.value;
+  const isInFlight = canStop(deposit) && stage.type !== "exists" && stage.type !== "failed";
   return (
     <li class={stage.type}>
-      <span class="deposit-name">{shownName}</span>
-      <span class="deposit-stage">{wordsFor(stage, file.size, text.value)}</span>
-      {stage.type === "sending" && <progress max={file.size || 1} value={stage.sentBytes} aria-label={shownName} />}
+      <span class="deposit-name">{displayName}</span>
+      <span class="deposit-stage">{describeStage(stage, file.size, text.value)}</span>
+      {stage.type === "sending" && <progress max={file.size || 1} value={stage.sentBytes} aria-label={displayName} />}
       {stage.type === "exists" && (
         <>
-          <Act label={words.replace} shownName={shownName} onClick={() => retry([deposit])} />
-          <Act label={words.skip} shownName={shownName} onClick={() => stop([deposit])} />
+          <RowButton label={strings.replace} displayName={displayName} onClick={() => retry([deposit])} />
+          <RowButton label={strings.skip} displayName={displayName} onClick={() => stop([deposit])} />
         </>
       )}
       {stage.type === "failed" && (
         <>
-          <Act label={words.retry} shownName={shownName} onClick={() => retry([deposit])} />
-          <Act label={words.giveUp} shownName={shownName} onClick={() => stop([deposit])} />
-          <ProblemNote error={stage.error} />
+          <RowButton label={strings.retry} displayName={displayName} onClick={() => retry([deposit])} />
+          <RowButton label={strings.giveUp} displayName={displayName} onClick={() => stop([deposit])} />
+          <ErrorMessage error={stage.error} />
         </>
       )}
-      {isUnderWay && <Act label={words.stop} shownName={shownName} onClick={() => stop([deposit])} />}
+      {isInFlight && <RowButton label={strings.stop} displayName={displayName} onClick={() => stop([deposit])} />}
     </li>
   );
 }
 
-interface ActProps {
+interface RowButtonProps {
   readonly label: string;
-  readonly shownName: string;
+  readonly displayName: string;
   readonly onClick: () => void;
 }
 
 /** A button that says to a screen reader which file it is for. */
-function Act({ label, shownName, onClick }: ActProps) {
+function RowButton({ label, displayName, onClick }: RowButtonProps) {
   return (
-    <button type="button" class="button quiet" aria-label={`${label}: ${shownName}`} onClick={onClick}>
+    <button type="button" class="button quiet" aria-label={`${label}: ${displayName}`} onClick={onClick}>
       {label}
     </button>
   );
 }
 
-function wordsFor(stage: Stage, sizeBytes: number, { deposits: words }: Text): string {
+function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strings }: Text): string {
   switch (stage.type) {
     case "waiting":
-      return words.waiting;
+      return strings.waiting;
     case "sending": {
-      const share = percent(stage.sentBytes / (sizeBytes || 1));
-      if (stage.trouble === undefined) return words.sending(share, stage.bytesPerSecond);
-      return words.interrupted(share, stage.trouble instanceof DepositoProblem ? stage.trouble.title : words.noAnswer);
+      const percentSent = percent(stage.sentBytes / (sizeBytes || 1));
+      if (stage.retryError === undefined) return strings.sending(percentSent, stage.bytesPerSecond);
+      return strings.interrupted(
+        percentSent,
+        stage.retryError instanceof DepositoProblem ? stage.retryError.title : strings.noResponse,
+      );
     }
     case "cut-off":
-      return words.cutOff;
+      return strings.cutOff;
     case "comparing":
-      return words.comparing;
+      return strings.comparing;
     case "settling":
-      return words.settling;
+      return strings.settling;
     case "replicating":
-      return words.replicating(stage.present, stage.wanted);
+      return strings.replicating(stage.present, stage.wanted);
     case "done":
-      return stage.outcome === "unchanged" ? words.unchanged : words.done;
+      return stage.outcome === "unchanged" ? strings.unchanged : strings.done;
     case "exists":
-      return stage.isNewer ? words.existsAnew : words.exists;
+      return stage.isNewer ? strings.existsNewer : strings.exists;
     case "kept":
-      return words.kept;
+      return strings.kept;
     case "failed":
       return "";
     case "stopped":
-      return words.stopped;
+      return strings.stopped;
   }
 }

@@ -1,30 +1,30 @@
 import { useEffect } from "preact/hooks";
 import { percent } from "../format.ts";
-import { download, downloads, forgetFailure } from "../state/download.ts";
+import { clearFailure, download, downloads } from "../state/download.ts";
 import { text } from "../text/text.ts";
 
 interface DownloadButtonProps {
   /** What `downloads` calls it: for a file its name. */
   readonly name: string;
-  readonly isMain?: boolean;
+  readonly isPrimary?: boolean;
   /** Fetches it, where it is no file. */
   readonly fetch?: () => Promise<void>;
 }
 
 /** Saves something on this machine, and shows how much of it is here. */
-export function DownloadButton({ name, isMain = false, fetch = () => download(name) }: DownloadButtonProps) {
-  const { file: words } = text.value;
+export function DownloadButton({ name, isPrimary = false, fetch = () => download(name) }: DownloadButtonProps) {
+  const { file: strings } = text.value;
   const state = downloads.value.get(name);
-  const share = state !== undefined && "share" in state ? state.share : undefined;
-  useEffect(() => () => forgetFailure(name), [name]);
+  const progress = state !== undefined && "share" in state ? state.share : undefined;
+  useEffect(() => () => clearFailure(name), [name]);
   return (
     <button
       type="button"
-      class={isMain ? "button primary" : "button"}
-      disabled={share !== undefined}
+      class={isPrimary ? "button primary" : "button"}
+      disabled={progress !== undefined}
       onClick={() => void fetch()}
     >
-      {share === undefined ? words.download : words.fetching(percent(share))}
+      {progress === undefined ? strings.download : strings.fetching(percent(progress))}
     </button>
   );
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { depositFiles } from "../state/deposits.ts";
 import { droppedFiles } from "../state/dropped-files.ts";
 import { folder } from "../state/route.ts";
@@ -31,11 +31,11 @@ export function DropTarget() {
       event.preventDefault();
       setOver(false);
       setError(undefined);
-      const whose = owner.value;
-      const place = folder.value ?? "";
+      const initialOwner = owner.value;
+      const targetFolder = folder.value ?? "";
       droppedFiles(event.dataTransfer)
         // A large folder takes a while: another client may have signed in.
-        .then((files) => owner.value === whose && depositFiles(files, place))
+        .then((files) => owner.value === initialOwner && depositFiles(files, targetFolder))
         .catch(setError);
     };
     document.addEventListener("dragover", onOver);
@@ -47,11 +47,13 @@ export function DropTarget() {
       document.removeEventListener("drop", onDrop);
     };
   }, []);
-  const { files: words } = text.value;
+  const { files: strings } = text.value;
   return (
     <>
-      <ProblemNote error={error} />
-      {isOver && <div class="drop-target">{words.dropHere(plainText(folder.value ?? "") || words.root)}</div>}
+      <ErrorMessage error={error} />
+      {isOver && (
+        <div class="drop-target">{strings.dropHere(escapeUnprintable(folder.value ?? "") || strings.root)}</div>
+      )}
     </>
   );
 }

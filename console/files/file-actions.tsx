@@ -1,14 +1,14 @@
 import { useState } from "preact/hooks";
 import type { FileRecordJson } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { downloads } from "../state/download.ts";
-import { filesLink, go } from "../state/route.ts";
+import { filesLink, navigate } from "../state/route.ts";
 import { isViewing } from "../state/viewing.ts";
 import { text } from "../text/text.ts";
 import { ConfirmRemove } from "./confirm-work.tsx";
 import { DownloadButton } from "./download-button.tsx";
-import { kindOf } from "./kinds.ts";
+import { previewKindOf } from "./kinds.ts";
 import { ShareDialog } from "./share-dialog.tsx";
 
 /** Saves a file on this machine, shows it, shares it by a link, or deletes it in the cluster. */
@@ -17,12 +17,12 @@ export function FileActions({ record }: { readonly record: FileRecordJson }) {
   /** The file as it was when the question was shown, so that a newer one is not deleted. */
   const [toDelete, setToDelete] = useState<FileRecordJson>();
   const [isSharing, setSharing] = useState(false);
-  const { file: words } = text.value;
+  const { file: strings } = text.value;
   const failed = downloads.value.get(name);
   return (
     <div class="details-actions">
-      <DownloadButton name={name} isMain />
-      {size > 0 && kindOf(contentType) !== undefined && (
+      <DownloadButton name={name} isPrimary />
+      {size > 0 && previewKindOf(contentType) !== undefined && (
         <button
           type="button"
           class="button"
@@ -31,24 +31,24 @@ export function FileActions({ record }: { readonly record: FileRecordJson }) {
             isViewing.value = true;
           }}
         >
-          {words.view}
+          {strings.view}
         </button>
       )}
       <button type="button" class="button" onClick={() => setSharing(true)}>
-        {words.share}
+        {strings.share}
       </button>
       <button type="button" class="button" onClick={() => setToDelete(record)}>
-        {words.delete}
+        {strings.delete}
       </button>
-      {failed !== undefined && "error" in failed && <ProblemNote error={failed.error} />}
+      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
       {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
       {toDelete !== undefined && (
         <ConfirmRemove
           entries={[toDelete]}
           sum={{ files: 1, size }}
-          title={words.deleteTitle(plainText(name))}
+          title={strings.deleteTitle(escapeUnprintable(name))}
           onClose={() => setToDelete(undefined)}
-          onRemove={() => go(filesLink(name.slice(0, name.lastIndexOf("/") + 1)))}
+          onRemove={() => navigate(filesLink(name.slice(0, name.lastIndexOf("/") + 1)))}
         />
       )}
     </div>

@@ -14,23 +14,23 @@ import { Viewer } from "./viewer.tsx";
 
 /** A client's files: one folder, and beside it the selected file. */
 export function FilesView() {
-  const { files: words } = text.value;
+  const { files: strings } = text.value;
   useEffect(() => {
-    document.title = `${words.title} · deposito`;
-  }, [words]);
+    document.title = `${strings.title} · deposito`;
+  }, [strings]);
   return client.value === undefined ? <NeedClient /> : <ClientFiles />;
 }
 
 /** For an operator, who can register a client here even where nobody else can. */
 function NeedClient() {
   const [registered, setRegistered] = useState<RegisteredClient>();
-  const { files: words } = text.value;
+  const { files: strings } = text.value;
   return (
     <section class="need-client">
-      <h1>{words.needClient}</h1>
+      <h1>{strings.needClient}</h1>
       {registered === undefined ? (
         <>
-          <p>{words.needClientDetail}</p>
+          <p>{strings.needClientDetail}</p>
           <ClientForm />
           <RegisterForm onRegistered={setRegistered} />
         </>
@@ -43,9 +43,9 @@ function NeedClient() {
 
 function ClientFiles() {
   useEffect(followListing, []);
-  const place = route.value;
-  const folder = place.view === "files" ? place.folder : "";
-  const file = place.view === "files" ? place.file : undefined;
+  const current = route.value;
+  const folder = current.view === "files" ? current.folder : "";
+  const file = current.view === "files" ? current.file : undefined;
   useEffect(() => {
     void readPublicFolders().catch(() => undefined); // the dialog says why; a list is as good without
   }, [owner.value, folder]);

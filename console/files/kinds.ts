@@ -1,11 +1,11 @@
 /** How a browser shows a file. */
-export type Kind = "image" | "audio" | "video" | "document" | "text";
+export type PreviewKind = "image" | "audio" | "video" | "document" | "text";
 
 const textTypes = /^(text\/|application\/(json|xml|javascript|x-yaml|yaml|toml|x-sh|sql)$|.*\+(json|xml)$)/;
 /** Types that a browser only shows or plays. Other pictures, such as SVG, may be documents with scripts. */
-const inert = /^(image\/(avif|bmp|gif|jpeg|png|webp|x-icon|vnd\.microsoft\.icon)|(audio|video)\/[\w.-]+)$/;
+const inertTypes = /^(image\/(avif|bmp|gif|jpeg|png|webp|x-icon|vnd\.microsoft\.icon)|(audio|video)\/[\w.-]+)$/;
 
-export function kindOf(contentType: string): Kind | undefined {
+export function previewKindOf(contentType: string): PreviewKind | undefined {
   const type = mediaTypeOf(contentType);
   if (type.startsWith("image/")) return "image";
   if (type === "application/pdf") return "document";
@@ -14,7 +14,7 @@ export function kindOf(contentType: string): Kind | undefined {
 }
 
 export function isInert(contentType: string): boolean {
-  return inert.test(mediaTypeOf(contentType));
+  return inertTypes.test(mediaTypeOf(contentType));
 }
 
 /** Without its parameters, which could name another one to a browser. */

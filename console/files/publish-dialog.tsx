@@ -1,10 +1,10 @@
 import { DepositoProblem, type Publishing } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
-import { useAnswer, useAttempt } from "../parts/asking.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { useAction, useQuery } from "../parts/asking.ts";
 import { CopyButton } from "../parts/copy-button.tsx";
 import { Dialog } from "../parts/dialog.tsx";
-import { typedText } from "../parts/form-fields.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { fieldValue } from "../parts/form-fields.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { publicFolders, publish, readPublicFolders, suggestedName, unpublish } from "../state/public-folders.ts";
 import { text } from "../text/text.ts";
 
@@ -16,44 +16,46 @@ interface PublishProps {
 
 /** Shows a folder to everyone, says where, changes what they may do there, and ends it. */
 export function PublishDialog({ folder, onClose }: PublishProps) {
-  const { key: asked, error: unread } = useAnswer(folder, readPublicFolders);
-  const { isBusy, error, attempt, submit } = useAttempt();
-  const { publish: words, loading, close } = text.value;
-  const standing = publicFolders.value?.find((each) => each.folder === folder);
-  const isPublic = standing !== undefined && (standing.files !== "none" || standing.list);
-  const around = publicFolders.value?.find((each) => each.folder !== folder && folder.startsWith(each.folder));
-  const end = async () => {
+  const { key: loadedKey, error: loadError } = useQuery(folder, readPublicFolders);
+  const { isBusy, error, run, submit } = useAction();
+  const { publish: strings, loading, close } = text.value;
+  const existing = publicFolders.value?.find((publication) => publication.folder === folder);
+  const isPublic = existing !== undefined && (existing.files !== "none" || existing.list);
+  const parent = publicFolders.value?.find(
+    (publication) => publication.folder !== folder && folder.startsWith(publication.folder),
+  );
+  const makePrivate = async () => {
     await unpublish(folder);
     onClose();
   };
   return (
-    <Dialog title={words.title(plainText(folder.slice(0, -1)))} isBusy={isBusy} onClose={onClose}>
-      <form class="fields" onSubmit={submit((form) => publish(folder, termsOf(form)))}>
-        {asked === undefined && <p role="status">{loading}</p>}
-        <PublishingProblem error={unread} />
-        {asked !== undefined && unread === undefined && (
+    <Dialog title={strings.title(escapeUnprintable(folder.slice(0, -1)))} isBusy={isBusy} onClose={onClose}>
+      <form class="fields" onSubmit={submit((form) => publish(folder, readPublishForm(form)))}>
+        {loadedKey === undefined && <p role="status">{loading}</p>}
+        <PublishingProblem error={loadError} />
+        {loadedKey !== undefined && loadError === undefined && (
           <>
             <div class="fields" role="status">
-              {isPublic ? <Address url={standing.url} /> : <p>{words.detail}</p>}
-              {isPublic && standing.files !== "all" && <p>{words.some}</p>}
-              {around?.files === "all" && <p>{words.around(plainText(around.folder))}</p>}
+              {isPublic ? <PublicUrl url={existing.url} /> : <p>{strings.detail}</p>}
+              {isPublic && existing.files !== "all" && <p>{strings.some}</p>}
+              {parent?.files === "all" && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
             </div>
-            <Terms folder={folder} />
+            <PublishFields folder={folder} />
           </>
         )}
-        <ProblemNote error={error} />
+        <ErrorMessage error={error} />
         <div class="dialog-actions">
-          {standing !== undefined && (
-            <button type="button" class="button grave" disabled={isBusy} onClick={() => void attempt(end)}>
-              {words.end}
+          {existing !== undefined && (
+            <button type="button" class="button grave" disabled={isBusy} onClick={() => void run(makePrivate)}>
+              {strings.unpublish}
             </button>
           )}
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>
             {close}
           </button>
-          {asked !== undefined && unread === undefined && (
+          {loadedKey !== undefined && loadError === undefined && (
             <button type="submit" class="button primary" disabled={isBusy}>
-              {isPublic ? words.change : words.open}
+              {isPublic ? strings.change : strings.open}
             </button>
           )}
         </div>
@@ -65,15 +67,15 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
 /** Why nothing is known of public folders: a key for some files or rights has none. */
 export function PublishingProblem({ error }: { readonly error: unknown }) {
   const isLimited = error instanceof DepositoProblem && error.slug === "forbidden";
-  return <ProblemNote error={error} words={isLimited ? text.value.publish.limited : undefined} />;
+  return <ErrorMessage error={error} message={isLimited ? text.value.publish.limited : undefined} />;
 }
 
-function Address({ url }: { readonly url: string | null }) {
-  const { publish: words, share } = text.value;
-  if (url === null) return <p>{words.noAddress}</p>;
+function PublicUrl({ url }: { readonly url: string | null }) {
+  const { publish: strings, share } = text.value;
+  if (url === null) return <p>{strings.noAddress}</p>;
   return (
     <div>
-      <p>{words.isAt}</p>
+      <p>{strings.availableAt}</p>
       <p class="public-address">
         <a class="mono" href={url} target="_blank" rel="noreferrer">
           {url}
@@ -84,51 +86,51 @@ function Address({ url }: { readonly url: string | null }) {
   );
 }
 
-function Terms({ folder }: { readonly folder: string }) {
-  const { publish: words } = text.value;
-  const standing = publicFolders.value?.find((each) => each.folder === folder);
-  const typed = { spellcheck: false, autocapitalize: "none" } as const;
+function PublishFields({ folder }: { readonly folder: string }) {
+  const { publish: strings } = text.value;
+  const existing = publicFolders.value?.find((publication) => publication.folder === folder);
+  const inputProps = { spellcheck: false, autocapitalize: "none" } as const;
   return (
     <>
       <label>
-        <span>{words.name}</span>
+        <span>{strings.name}</span>
         <input
-          {...typed}
+          {...inputProps}
           name="name"
           required
           minLength={3}
           maxLength={63}
-          defaultValue={standing?.name ?? suggestedName(folder)}
+          defaultValue={existing?.name ?? suggestedName(folder)}
           aria-describedby="public-name-help"
         />
       </label>
       <p id="public-name-help" class="dim">
-        {words.nameHelp}
+        {strings.nameHelp}
       </p>
       <label class="choice">
-        <input type="checkbox" name="list" defaultChecked={standing?.list} />
-        <span>{words.list}</span>
+        <input type="checkbox" name="list" defaultChecked={existing?.list} />
+        <span>{strings.list}</span>
       </label>
       <label>
-        <span>{words.indexPage}</span>
-        <input {...typed} name="index" defaultValue={standing?.indexPage ?? ""} aria-describedby="website-help" />
+        <span>{strings.indexPage}</span>
+        <input {...inputProps} name="index" defaultValue={existing?.indexPage ?? ""} aria-describedby="website-help" />
       </label>
       <label>
-        <span>{words.errorPage}</span>
-        <input {...typed} name="error" defaultValue={standing?.errorPage ?? ""} aria-describedby="website-help" />
+        <span>{strings.errorPage}</span>
+        <input {...inputProps} name="error" defaultValue={existing?.errorPage ?? ""} aria-describedby="website-help" />
       </label>
       <p id="website-help" class="dim">
-        {words.websiteHelp}
+        {strings.websiteHelp}
       </p>
     </>
   );
 }
 
-function termsOf(form: HTMLFormElement): Publishing {
-  const [name, index, error] = [typedText(form, "name"), typedText(form, "index"), typedText(form, "error")];
+function readPublishForm(form: HTMLFormElement): Publishing {
+  const [name, index, error] = [fieldValue(form, "name"), fieldValue(form, "index"), fieldValue(form, "error")];
   return {
     name,
-    list: typedText(form, "list") !== "",
+    list: fieldValue(form, "list") !== "",
     ...(index !== "" && { indexPage: index }),
     ...(error !== "" && { errorPage: error }),
   };

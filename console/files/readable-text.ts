@@ -2,16 +2,16 @@
  * Decodes the beginning of a text, by the first that fits: its byte-order mark, the charset of its type, UTF-8, Windows-1252.
  * A character that is cut off at the end is left out.
  */
-export function readableText(bytes: Uint8Array, contentType: string): string {
+export function decodeText(bytes: Uint8Array, contentType: string): string {
   const declared = /;\s*charset="?([^\s";]+)/i.exec(contentType)?.[1];
-  for (const charset of [markedCharset(bytes), declared, "utf-8"]) {
+  for (const charset of [bomCharset(bytes), declared, "utf-8"]) {
     const text = charset === undefined ? undefined : decode(bytes, charset);
     if (text !== undefined) return text;
   }
   return new TextDecoder("windows-1252").decode(bytes);
 }
 
-function markedCharset([first, second, third]: Uint8Array): string | undefined {
+function bomCharset([first, second, third]: Uint8Array): string | undefined {
   if (first === 0xef && second === 0xbb && third === 0xbf) return "utf-8";
   if (first === 0xff && second === 0xfe) return "utf-16le";
   return first === 0xfe && second === 0xff ? "utf-16be" : undefined;

@@ -1,60 +1,55 @@
 import { useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { dateTime } from "../format.ts";
-import { useAnswer } from "../parts/asking.ts";
+import { useQuery } from "../parts/asking.ts";
 import { CopyButton } from "../parts/copy-button.tsx";
 import { Dialog } from "../parts/dialog.tsx";
-import { ProblemNote } from "../parts/problem-note.tsx";
+import { ErrorMessage } from "../parts/problem-note.tsx";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
 const hourSeconds = 3600;
-const times = { hour: hourSeconds, day: 24 * hourSeconds, week: 7 * 24 * hourSeconds };
-type Time = keyof typeof times;
+const durations = { hour: hourSeconds, day: 24 * hourSeconds, week: 7 * 24 * hourSeconds };
+type Duration = keyof typeof durations;
 
 /** Makes an address with which anyone can retrieve a file, and says how long it holds. */
 export function ShareDialog({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
-  const [time, setTime] = useState<Time>("week");
-  const { answer, error } = useAnswer(time, async (signal) => {
-    const seconds = times[time];
-    const endsAt = Date.now() + 1000 * seconds;
-    const address = await client.peek()?.share(name, { seconds, signal });
-    return address === undefined ? undefined : { address, endsAt };
+  const [duration, setDuration] = useState<Duration>("week");
+  const { data, error } = useQuery(duration, async (signal) => {
+    const seconds = durations[duration];
+    const expiresAt = Date.now() + 1000 * seconds;
+    const url = await client.peek()?.share(name, { seconds, signal });
+    return url === undefined ? undefined : { url, expiresAt };
   });
-  const { share: words, close } = text.value;
+  const { share: strings, close } = text.value;
   return (
-    <Dialog title={words.title(plainText(name.slice(name.lastIndexOf("/") + 1)))} onClose={onClose}>
+    <Dialog title={strings.title(escapeUnprintable(name.slice(name.lastIndexOf("/") + 1)))} onClose={onClose}>
       <div class="fields">
         <label>
-          <span>{words.holds}</span>
-          <select value={time} onChange={({ currentTarget }) => setTime(currentTarget.value as Time)}>
-            {Object.keys(times).map((each) => (
-              <option key={each} value={each}>
-                {words.times[each as Time]}
+          <span>{strings.validFor}</span>
+          <select value={duration} onChange={({ currentTarget }) => setDuration(currentTarget.value as Duration)}>
+            {Object.keys(durations).map((option) => (
+              <option key={option} value={option}>
+                {strings.durations[option as Duration]}
               </option>
             ))}
           </select>
         </label>
-        <ProblemNote error={error} />
-        {answer !== undefined && error === undefined && (
+        <ErrorMessage error={error} />
+        {data !== undefined && error === undefined && (
           <>
             <label>
-              <span>{words.address}</span>
-              <input
-                class="mono"
-                readOnly
-                value={answer.address}
-                onFocus={({ currentTarget }) => currentTarget.select()}
-              />
+              <span>{strings.address}</span>
+              <input class="mono" readOnly value={data.url} onFocus={({ currentTarget }) => currentTarget.select()} />
             </label>
-            <p>{words.until(dateTime(answer.endsAt))}</p>
+            <p>{strings.until(dateTime(data.expiresAt))}</p>
           </>
         )}
         <div class="dialog-actions">
           <button type="button" class="button" onClick={onClose}>
             {close}
           </button>
-          {answer !== undefined && <CopyButton value={answer.address} label={words.address} isMain />}
+          {data !== undefined && <CopyButton value={data.url} label={strings.address} isPrimary />}
         </div>
       </div>
     </Dialog>

@@ -1,10 +1,10 @@
 import { useRef, useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
-import { mostReplicas } from "../state/cluster.ts";
-import { depositFiles, replicasOfNew } from "../state/deposits.ts";
-import { chosenFiles } from "../state/dropped-files.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { maxReplicas } from "../state/cluster.ts";
+import { depositFiles, newFileReplicas } from "../state/deposits.ts";
+import { pickedFiles } from "../state/dropped-files.ts";
 import { search } from "../state/listing.ts";
-import { publicPart } from "../state/public-folders.ts";
+import { publicCoverage } from "../state/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { DeletedFiles } from "./deleted-files.tsx";
@@ -13,16 +13,16 @@ import { PublishDialog } from "./publish-dialog.tsx";
 /** The path of the folder, the filter, and the buttons for depositing. */
 export function Toolbar({ folder }: { readonly folder: string }) {
   const [isOpen, setOpen] = useState(false);
-  const { files: words } = text.value;
+  const { files: strings } = text.value;
   return (
     <div class="toolbar">
-      <Path folder={folder} />
+      <Breadcrumbs folder={folder} />
       <input
         type="search"
         class="filter"
         data-key="/"
-        aria-label={words.search}
-        placeholder={words.search}
+        aria-label={strings.search}
+        placeholder={strings.search}
         value={search.value}
         onInput={({ currentTarget }) => {
           search.value = currentTarget.value;
@@ -32,45 +32,45 @@ export function Toolbar({ folder }: { readonly folder: string }) {
         {text.value.deleted.open}
       </button>
       {isOpen && <DeletedFiles folder={folder} onClose={() => setOpen(false)} />}
-      {folder !== "" && <Publishing key={folder} folder={folder} />}
-      <ReplicasOfNew />
-      <Chooser label={words.depositFolder} folder={folder} isFolder />
-      <Chooser label={words.deposit} folder={folder} />
+      {folder !== "" && <PublishButton key={folder} folder={folder} />}
+      <ReplicaCountSelect />
+      <FilePicker label={strings.depositFolder} folder={folder} isFolder />
+      <FilePicker label={strings.deposit} folder={folder} />
     </div>
   );
 }
 
 /** Says whether everyone may read the folder, and changes it. */
-function Publishing({ folder }: { readonly folder: string }) {
+function PublishButton({ folder }: { readonly folder: string }) {
   const [isOpen, setOpen] = useState(false);
-  const { open, marks } = text.value.publish;
-  const part = publicPart(folder);
+  const { open, badges } = text.value.publish;
+  const part = publicCoverage(folder);
   return (
     <>
       <button type="button" class="button quiet" onClick={() => setOpen(true)}>
-        {part === undefined ? open : marks[part]}
+        {part === undefined ? open : badges[part]}
       </button>
       {isOpen && <PublishDialog folder={folder} onClose={() => setOpen(false)} />}
     </>
   );
 }
 
-function Path({ folder }: { readonly folder: string }) {
-  const { files: words } = text.value;
+function Breadcrumbs({ folder }: { readonly folder: string }) {
+  const { files: strings } = text.value;
   const parts = folder.split("/").slice(0, -1);
   return (
-    <nav class="path" aria-label={words.path}>
+    <nav class="path" aria-label={strings.path}>
       <h1>
         <a href={filesLink("")} aria-current={folder === "" ? "location" : undefined}>
-          {words.root}
+          {strings.root}
         </a>
-        {parts.map((part, at) => {
-          const link = `${parts.slice(0, at + 1).join("/")}/`;
+        {parts.map((part, index) => {
+          const link = `${parts.slice(0, index + 1).join("/")}/`;
           return (
             <span key={link}>
               <span class="dim"> / </span>
               <a href={filesLink(link)} aria-current={link === folder ? "location" : undefined}>
-                {plainText(part)}
+                {escapeUnprintable(part)}
               </a>
             </span>
           );
@@ -80,29 +80,29 @@ function Path({ folder }: { readonly folder: string }) {
   );
 }
 
-function ReplicasOfNew() {
-  const { files: words } = text.value;
+function ReplicaCountSelect() {
+  const { files: strings } = text.value;
   // What was chosen stays in sight, also where it is too many now.
-  const most = Math.max(mostReplicas.value, replicasOfNew.value ?? 0);
+  const max = Math.max(maxReplicas.value, newFileReplicas.value ?? 0);
   return (
     <select
-      aria-label={words.replicasOfNew}
-      value={replicasOfNew.value ?? ""}
+      aria-label={strings.newFileReplicas}
+      value={newFileReplicas.value ?? ""}
       onChange={({ currentTarget: { value } }) => {
-        replicasOfNew.value = value === "" ? undefined : Number(value);
+        newFileReplicas.value = value === "" ? undefined : Number(value);
       }}
     >
-      <option value="">{words.usual}</option>
-      {Array.from({ length: most }, (_, at) => (
-        <option key={at} value={at + 1}>
-          {words.count(at + 1)}
+      <option value="">{strings.defaultReplicas}</option>
+      {Array.from({ length: max }, (_, index) => (
+        <option key={index} value={index + 1}>
+          {strings.count(index + 1)}
         </option>
       ))}
     </select>
   );
 }
 
-interface ChooserProps {
+interface FilePickerProps {
   readonly label: string;
   /** Where the files go. */
   readonly folder: string;
@@ -110,7 +110,7 @@ interface ChooserProps {
 }
 
 /** A button in front of the browser's own dialog. */
-function Chooser({ label, folder, isFolder = false }: ChooserProps) {
+function FilePicker({ label, folder, isFolder = false }: FilePickerProps) {
   const input = useRef<HTMLInputElement>(null);
   return (
     <>
@@ -130,7 +130,7 @@ function Chooser({ label, folder, isFolder = false }: ChooserProps) {
         aria-label={label}
         {...(isFolder ? { webkitdirectory: true } : {})}
         onChange={({ currentTarget }) => {
-          depositFiles(chosenFiles(currentTarget.files ?? new DataTransfer().files), folder);
+          depositFiles(pickedFiles(currentTarget.files ?? new DataTransfer().files), folder);
           currentTarget.value = ""; // so that the same can be chosen again
         }}
       />

@@ -5,38 +5,38 @@ import { onFileEvent } from "../state/events.ts";
 import { listing } from "../state/listing.ts";
 import { client } from "../state/session.ts";
 
-interface Asked {
+interface RecordState {
   readonly record: FileRecordJson | undefined;
   readonly error: unknown;
 }
 
 /** The present record, asked for again whenever the list or the file's replicas change. */
-export function useRecord(name: string): Asked {
-  const [asked, setAsked] = useState<Asked>({ record: undefined, error: undefined });
+export function useRecord(name: string): RecordState {
+  const [state, setState] = useState<RecordState>({ record: undefined, error: undefined });
   useEffect(() => {
     let latest = 0;
-    const ask = async () => {
-      const turn = ++latest;
+    const load = async () => {
+      const sequence = ++latest;
       try {
         const record = await client.peek()?.stat(name);
-        if (turn === latest) setAsked({ record, error: undefined });
+        if (sequence === latest) setState({ record, error: undefined });
       } catch (error) {
-        if (turn === latest) setAsked(({ record }) => ({ record, error }));
+        if (sequence === latest) setState(({ record }) => ({ record, error }));
       }
     };
-    const ends = [
+    const disposers = [
       onFileEvent((event) => {
-        if (event.name === name) void ask();
+        if (event.name === name) void load();
       }),
       effect(() => {
         void listing.value; // looked at now and then
-        void ask();
+        void load();
       }),
     ];
     return () => {
       latest = -1;
-      for (const end of ends) end();
+      for (const dispose of disposers) dispose();
     };
   }, [name]);
-  return asked;
+  return state;
 }

@@ -4,17 +4,17 @@ import { useCallback, useLayoutEffect, useReducer, useRef, useState } from "prea
 import type { Entry } from "../state/entries.ts";
 
 /** The height of a row with one line; the others are measured. */
-const usualPx = 36;
+const defaultRowPx = 36;
 /** So many rows are there before and after those that are seen. */
-const spareRows = 15;
+const overscanRows = 15;
 /** Shorter lists are there as a whole, so that the browser's own search finds every name. */
-const longRows = 500;
+const minVirtualizedRows = 500;
 
 /**
- * Keeps only the rows near the window in the page, however long the list is. `box` is an element around the table: its padding stands for the
+ * Keeps only the rows near the window in the page, however long the list is. `container` is an element around the table: its padding stands for the
  * other rows.
  */
-export function useRowWindow(rows: readonly Entry[], box: RefObject<HTMLElement | null>) {
+export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTMLElement | null>) {
   const [, render] = useReducer((count: number) => count + 1, 0);
   const [topPx, setTopPx] = useState(0);
   // Another function would have all rows measured anew.
@@ -22,8 +22,8 @@ export function useRowWindow(rows: readonly Entry[], box: RefObject<HTMLElement 
   const options = {
     count: rows.length,
     getItemKey,
-    estimateSize: () => usualPx,
-    overscan: rows.length < longRows ? longRows : spareRows,
+    estimateSize: () => defaultRowPx,
+    overscan: rows.length < minVirtualizedRows ? minVirtualizedRows : overscanRows,
     scrollMargin: topPx,
     getScrollElement: () => window,
     observeElementRect: observeWindowRect,
@@ -38,38 +38,39 @@ export function useRowWindow(rows: readonly Entry[], box: RefObject<HTMLElement 
   useLayoutEffect(() => virtualizer._willUpdate());
   // Not at each render: that would lay the page out twice. The spare rows cover what changes above the list meanwhile.
   useLayoutEffect(() => {
-    const head = box.current?.querySelector("thead");
-    if (box.current && head) setTopPx(box.current.getBoundingClientRect().top + scrollY + head.offsetHeight);
+    const head = container.current?.querySelector("thead");
+    if (container.current && head)
+      setTopPx(container.current.getBoundingClientRect().top + scrollY + head.offsetHeight);
   }, [rows, innerWidth]);
-  useKeptPlace(rows, virtualizer);
-  const near = virtualizer.getVirtualItems();
-  const [first, last] = [near[0], near.at(-1)];
+  useScrollAnchor(rows, virtualizer);
+  const virtualRows = virtualizer.getVirtualItems();
+  const [first, last] = [virtualRows[0], virtualRows.at(-1)];
   return {
-    near,
+    virtualRows,
     beforePx: first === undefined ? 0 : first.start - topPx,
     afterPx: last === undefined ? 0 : virtualizer.getTotalSize() - (last.end - topPx),
     measure: virtualizer.measureElement,
     scrolling: {
-      show: (index: number) => virtualizer.scrollToIndex(index),
-      perWindow: () => Math.max(Math.floor(innerHeight / usualPx) - 3, 1),
+      scrollToRow: (index: number) => virtualizer.scrollToIndex(index),
+      rowsPerPage: () => Math.max(Math.floor(innerHeight / defaultRowPx) - 3, 1),
     },
   };
 }
 
 /** Rows that come in before those that are seen do not move these. */
-function useKeptPlace(rows: readonly Entry[], virtualizer: Virtualizer<Window, HTMLElement>): void {
-  const seen = useRef<{ readonly rows: readonly Entry[]; readonly name: string | undefined; readonly px: number }>(
+function useScrollAnchor(rows: readonly Entry[], virtualizer: Virtualizer<Window, HTMLElement>): void {
+  const anchor = useRef<{ readonly rows: readonly Entry[]; readonly name: string | undefined; readonly px: number }>(
     undefined,
   );
   const pxOf = (index: number) => virtualizer.getOffsetForIndex(index, "start")?.[0] ?? 0;
   useLayoutEffect(() => {
-    const before = seen.current;
+    const previous = anchor.current;
     // At its beginning a list stays there.
-    if (before !== undefined && before.rows !== rows && scrollY > virtualizer.options.scrollMargin) {
-      const index = rows.findIndex(({ name }) => name === before.name);
-      if (index !== -1) scrollBy(0, pxOf(index) - before.px);
+    if (previous !== undefined && previous.rows !== rows && scrollY > virtualizer.options.scrollMargin) {
+      const index = rows.findIndex(({ name }) => name === previous.name);
+      if (index !== -1) scrollBy(0, pxOf(index) - previous.px);
     }
     const first = virtualizer.calculateRange()?.startIndex ?? 0;
-    seen.current = { rows, name: rows[first]?.name, px: pxOf(first) };
+    anchor.current = { rows, name: rows[first]?.name, px: pxOf(first) };
   });
 }

@@ -1,9 +1,9 @@
 import { useEffect, useRef } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
-import { isViewing, viewed, viewNext } from "../state/viewing.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
+import { isViewing, viewerPosition, viewNext } from "../state/viewing.ts";
 import { text } from "../text/text.ts";
-import { Content } from "./content.tsx";
+import { Preview } from "./content.tsx";
 import { DownloadButton } from "./download-button.tsx";
 import { useRecord } from "./use-record.ts";
 
@@ -11,8 +11,8 @@ import { useRecord } from "./use-record.ts";
 export function Viewer({ name }: { readonly name: string }) {
   const element = useRef<HTMLDialogElement>(null);
   const { record, error } = useRecord(name);
-  const { viewer: words, close } = text.value;
-  const { place, all } = viewed.value;
+  const { viewer: strings, close } = text.value;
+  const { index, total } = viewerPosition.value;
   useEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
@@ -24,20 +24,20 @@ export function Viewer({ name }: { readonly name: string }) {
     if (event.key === "ArrowRight") viewNext(1);
     if (event.key === "ArrowLeft") viewNext(-1);
   };
-  const end = () => {
+  const closeViewer = () => {
     isViewing.value = false;
   };
   return (
-    <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey} onClose={end}>
+    <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey} onClose={closeViewer}>
       {/* At either end a button stays, with the focus: else the keys would go to a document that is framed. */}
       <header>
-        <h2 id="viewer-title">{plainText(name.slice(name.lastIndexOf("/") + 1))}</h2>
-        {place >= 0 && <span class="dim">{words.place(place + 1, all)}</span>}
+        <h2 id="viewer-title">{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
+        {index >= 0 && <span class="dim">{strings.position(index + 1, total)}</span>}
         <button
           type="button"
           class="button"
-          aria-disabled={place <= 0}
-          aria-label={words.before}
+          aria-disabled={index <= 0}
+          aria-label={strings.previous}
           onClick={() => viewNext(-1)}
         >
           <span aria-hidden="true">←</span>
@@ -45,19 +45,19 @@ export function Viewer({ name }: { readonly name: string }) {
         <button
           type="button"
           class="button"
-          aria-disabled={place === -1 || place === all - 1}
-          aria-label={words.next}
+          aria-disabled={index === -1 || index === total - 1}
+          aria-label={strings.next}
           onClick={() => viewNext(1)}
         >
           <span aria-hidden="true">→</span>
         </button>
-        <DownloadButton name={name} isMain />
-        <button type="button" class="button close" aria-label={close} onClick={end}>
+        <DownloadButton name={name} isPrimary />
+        <button type="button" class="button close" aria-label={close} onClick={closeViewer}>
           <span aria-hidden="true">✕</span>
         </button>
       </header>
-      <ProblemNote error={error} />
-      {record?.name === name && <Content key={record.etag} record={record} isAlone />}
+      <ErrorMessage error={error} />
+      {record?.name === name && <Preview key={record.etag} record={record} isFullSize />}
     </dialog>
   );
 }

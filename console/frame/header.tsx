@@ -1,19 +1,24 @@
-import { answeringNode, cluster, contact } from "../state/cluster.ts";
+import { cluster, connection, respondingNode } from "../state/cluster.ts";
 import { route } from "../state/route.ts";
 import { text } from "../text/text.ts";
-import { Mark } from "./mark.tsx";
+import { Logo } from "./mark.tsx";
 import { SessionMenu } from "./session-menu.tsx";
 
 export function Header() {
-  const { nav, contact: words, appTitle } = text.value;
+  const { nav, connection: strings, appTitle } = text.value;
   const { view } = route.value;
-  const state = contact.value;
-  const node = answeringNode.value?.id ?? location.host;
-  const labels = { connecting: words.connecting, live: words.live(node), lost: words.silent, refused: words.refused };
+  const state = connection.value;
+  const node = respondingNode.value?.id ?? location.host;
+  const labels = {
+    connecting: strings.connecting,
+    live: strings.live(node),
+    lost: strings.noResponse,
+    refused: strings.refused,
+  };
   return (
     <header class="header">
       <a class="brand" href="#/cluster">
-        <Mark />
+        <Logo />
         <span>{appTitle}</span>
         {cluster.value !== undefined && <span class="brand-cluster">{cluster.value.cluster}</span>}
       </a>

@@ -2,29 +2,29 @@ import { Dialog } from "../parts/dialog.tsx";
 import { isHelpOpen } from "../state/keys.ts";
 import { text } from "../text/text.ts";
 
-export function KeysHelp() {
-  const { keys, files, file, choice, close } = text.value;
-  const end = () => {
+export function ShortcutsDialog() {
+  const { shortcuts, files, file, selection, close } = text.value;
+  const closeDialog = () => {
     isHelpOpen.value = false;
   };
   const rows: readonly (readonly [readonly string[], string])[] = [
-    [["1", "2"], keys.views],
+    [["1", "2"], shortcuts.views],
     [["/"], files.search],
-    [["u"], keys.deposit],
-    [["↑", "↓"], keys.move],
-    [["Enter"], keys.open],
-    [[keys.space], keys.choose],
-    [["Shift", "↑", "↓"], keys.range],
-    [["Ctrl", "A"], keys.all],
+    [["u"], shortcuts.deposit],
+    [["↑", "↓"], shortcuts.move],
+    [["Enter"], shortcuts.open],
+    [[shortcuts.space], shortcuts.select],
+    [["Shift", "↑", "↓"], shortcuts.range],
+    [["Ctrl", "A"], shortcuts.selectAll],
     [["v"], file.view],
-    [["F2"], choice.rename],
-    [["m"], choice.move],
-    [["Delete"], keys.delete],
-    [["Esc"], keys.close],
-    [["?"], keys.help],
+    [["F2"], selection.rename],
+    [["m"], selection.move],
+    [["Delete"], shortcuts.delete],
+    [["Esc"], shortcuts.close],
+    [["?"], shortcuts.help],
   ];
   return (
-    <Dialog title={keys.title} onClose={end}>
+    <Dialog title={shortcuts.title} onClose={closeDialog}>
       <dl class="keys">
         {rows.map(([names, meaning]) => (
           <div key={meaning}>
@@ -38,7 +38,7 @@ export function KeysHelp() {
         ))}
       </dl>
       <div class="dialog-actions">
-        <button type="button" class="button" onClick={end}>
+        <button type="button" class="button" onClick={closeDialog}>
           {close}
         </button>
       </div>

@@ -1,5 +1,5 @@
 /** Three replicas, and one being made. */
-export function Mark() {
+export function Logo() {
   return (
     <svg class="brand-mark" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
       <rect x="1" y="1" width="6" height="6" fill="currentColor" />

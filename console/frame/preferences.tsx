@@ -14,12 +14,12 @@ export function Preferences() {
         <select
           value={language.value}
           onChange={({ currentTarget: { value } }) => {
-            language.value = languages.find((each) => each === value) ?? "en";
+            language.value = languages.find((option) => option === value) ?? "en";
           }}
         >
-          {languages.map((each) => (
-            <option key={each} value={each} lang={each}>
-              {names[each]}
+          {languages.map((option) => (
+            <option key={option} value={option} lang={option}>
+              {names[option]}
             </option>
           ))}
         </select>
@@ -29,12 +29,12 @@ export function Preferences() {
         <select
           value={theme.value}
           onChange={({ currentTarget: { value } }) => {
-            theme.value = themes.find((each) => each === value) ?? "system";
+            theme.value = themes.find((option) => option === value) ?? "system";
           }}
         >
-          {themes.map((each) => (
-            <option key={each} value={each}>
-              {preferences.themes[each]}
+          {themes.map((option) => (
+            <option key={option} value={option}>
+              {preferences.themes[option]}
             </option>
           ))}
         </select>

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { Confirm } from "../parts/dialog.tsx";
 import { isSending } from "../state/deposits.ts";
 import { isHelpOpen } from "../state/keys.ts";
@@ -12,43 +12,43 @@ const menuId = "session-menu";
 
 /** Who is signed in, and what belongs to the person rather than to the cluster. */
 export function SessionMenu() {
-  const words = text.value.session;
-  const [isLeaving, setLeaving] = useState(false);
+  const strings = text.value.session;
+  const [isConfirmingSignOut, setConfirmingSignOut] = useState(false);
   useEffect(() => {
     if (client.value !== undefined && account.value === undefined) void refreshAccount().catch(() => undefined);
   }, [client.value]);
-  const label = plainText(account.value?.label ?? words.anonymous);
-  const who = [
+  const label = escapeUnprintable(account.value?.label ?? strings.anonymous);
+  const identities = [
     ...(client.value === undefined ? [] : [label]),
-    ...(operator.value === undefined ? [] : [words.operator]),
+    ...(operator.value === undefined ? [] : [strings.operator]),
   ];
   return (
     <div class="session">
       <button type="button" class="button quiet" popovertarget={menuId}>
-        {who.join(" + ")}
+        {identities.join(" + ")}
       </button>
       <div id={menuId} class="menu" popover="auto">
         {client.value !== undefined && (
           <section>
             <h2>{label}</h2>
             <p class="mono dim">{session.value.client?.clientId}</p>
-            {account.value !== undefined && <p>{words.files(account.value.files, account.value.bytes)}</p>}
+            {account.value !== undefined && <p>{strings.files(account.value.files, account.value.bytes)}</p>}
           </section>
         )}
         {operator.value !== undefined && (
           <section>
-            <h2>{words.operator}</h2>
+            <h2>{strings.operator}</h2>
           </section>
         )}
         {client.value === undefined && (
           <details>
-            <summary>{words.addClient}</summary>
+            <summary>{strings.addClient}</summary>
             <ClientForm />
           </details>
         )}
         {operator.value === undefined && (
           <details>
-            <summary>{words.addOperator}</summary>
+            <summary>{strings.addOperator}</summary>
             <OperatorForm />
           </details>
         )}
@@ -62,21 +62,25 @@ export function SessionMenu() {
               isHelpOpen.value = true;
             }}
           >
-            {text.value.keys.title}
+            {text.value.shortcuts.title}
           </button>
-          <button type="button" class="button" onClick={() => (isSending.value ? setLeaving(true) : signOut())}>
-            {words.signOut}
+          <button
+            type="button"
+            class="button"
+            onClick={() => (isSending.value ? setConfirmingSignOut(true) : signOut())}
+          >
+            {strings.signOut}
           </button>
         </div>
       </div>
-      {isLeaving && (
+      {isConfirmingSignOut && (
         <Confirm
-          title={words.leaveTitle}
-          detail={words.leaveDetail}
-          action={words.signOut}
-          isGrave
-          onClose={() => setLeaving(false)}
-          act={async () => signOut()}
+          title={strings.signOutTitle}
+          detail={strings.signOutDetail}
+          action={strings.signOut}
+          isDestructive
+          onClose={() => setConfirmingSignOut(false)}
+          onConfirm={async () => signOut()}
         />
       )}
     </div>

@@ -1,30 +1,30 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
-import { useAttempt } from "../parts/asking.ts";
+import { useAction } from "../parts/asking.ts";
 import { CopyButton } from "../parts/copy-button.tsx";
-import { typedText } from "../parts/form-fields.ts";
-import { ProblemNote } from "../parts/problem-note.tsx";
-import { endpoints, hasEnded, session, signInClient, signInOperator } from "../state/session.ts";
+import { fieldValue } from "../parts/form-fields.ts";
+import { ErrorMessage } from "../parts/problem-note.tsx";
+import { endpoints, hasExpired, session, signInClient, signInOperator } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { Mark } from "./mark.tsx";
+import { Logo } from "./mark.tsx";
 import { Preferences } from "./preferences.tsx";
 
 /** The page before a client or an operator has signed in. */
 export function SignIn() {
   const [registered, setRegistered] = useState<RegisteredClient>();
-  const { signIn: words, session, appTitle } = text.value;
+  const { signIn: strings, session, appTitle } = text.value;
   return (
     <main class="sign-in">
       <div class="sign-in-head">
         <p class="brand">
-          <Mark />
+          <Logo />
           <span>{appTitle}</span>
         </p>
-        <h1>{words.title}</h1>
-        {hasEnded.value && (
+        <h1>{strings.title}</h1>
+        {hasExpired.value && (
           <p class="problem" role="alert">
-            {session.ended}
+            {session.expired}
           </p>
         )}
       </div>
@@ -33,20 +33,20 @@ export function SignIn() {
       ) : (
         <div class="doors">
           <section>
-            <h2>{words.client}</h2>
-            <p class="dim">{words.clientHelp}</p>
+            <h2>{strings.client}</h2>
+            <p class="dim">{strings.clientHelp}</p>
             <ClientForm />
             <RegisterForm onRegistered={setRegistered} />
           </section>
           <section>
-            <h2>{words.operator}</h2>
-            <p class="dim">{words.operatorHelp}</p>
+            <h2>{strings.operator}</h2>
+            <p class="dim">{strings.operatorHelp}</p>
             <OperatorForm />
           </section>
         </div>
       )}
       <footer>
-        <p class="dim">{words.storage}</p>
+        <p class="dim">{strings.storage}</p>
         <Preferences />
       </footer>
     </main>
@@ -56,10 +56,10 @@ export function SignIn() {
 /** Registers a new client; if registration is not open, only for a signed-in operator. */
 export function RegisterForm({ onRegistered }: { readonly onRegistered: (client: RegisteredClient) => void }) {
   // One at a time: a second client would take the place of the first, whose secret may be written down already.
-  const { isBusy, error, submit } = useAttempt();
-  const words = text.value.signIn;
+  const { isBusy, error, submit } = useAction();
+  const strings = text.value.signIn;
   const register = async (form: HTMLFormElement) => {
-    const label = typedText(form, "label");
+    const label = fieldValue(form, "label");
     const { adminToken } = session.value;
     const options = { endpoints: endpoints.value, adminToken, label: label === "" ? undefined : label };
     onRegistered(await DepositoClient.register(options));
@@ -67,18 +67,18 @@ export function RegisterForm({ onRegistered }: { readonly onRegistered: (client:
   const isClosed = error instanceof DepositoProblem && (error.status === 401 || error.status === 403);
   return (
     <details class="register">
-      <summary>{words.registerHelp}</summary>
+      <summary>{strings.registerHelp}</summary>
       <form class="fields" onSubmit={submit(register)}>
         <label>
-          <span>{words.label}</span>
+          <span>{strings.label}</span>
           <input name="label" maxLength={200} aria-describedby="label-help" />
         </label>
         <p id="label-help" class="dim">
-          {words.labelHelp}
+          {strings.labelHelp}
         </p>
-        <ProblemNote error={error} words={isClosed ? words.closedRegistration : undefined} />
+        <ErrorMessage error={error} message={isClosed ? strings.closedRegistration : undefined} />
         <button type="submit" class="button" disabled={isBusy}>
-          {words.register}
+          {strings.register}
         </button>
       </form>
     </details>
@@ -87,30 +87,26 @@ export function RegisterForm({ onRegistered }: { readonly onRegistered: (client:
 
 /** Shows id and secret until the person says that they are kept. */
 export function NewClient({ client }: { readonly client: RegisteredClient }) {
-  const { error, attempt } = useAttempt();
-  const words = text.value.signIn;
+  const { error, run } = useAction();
+  const strings = text.value.signIn;
   const { clientId, secret } = client;
   return (
     <section class="new-client">
-      <h2>{words.registered}</h2>
-      <p>{words.registeredHelp}</p>
+      <h2>{strings.registered}</h2>
+      <p>{strings.registeredHelp}</p>
       <dl>
-        <dt>{words.clientId}</dt>
+        <dt>{strings.clientId}</dt>
         <dd>
-          <code>{clientId}</code> <CopyButton value={clientId} label={words.clientId} />
+          <code>{clientId}</code> <CopyButton value={clientId} label={strings.clientId} />
         </dd>
-        <dt>{words.secret}</dt>
+        <dt>{strings.secret}</dt>
         <dd>
-          <code>{secret}</code> <CopyButton value={secret} label={words.secret} />
+          <code>{secret}</code> <CopyButton value={secret} label={strings.secret} />
         </dd>
       </dl>
-      <ProblemNote error={error} />
-      <button
-        type="button"
-        class="button primary"
-        onClick={() => void attempt(() => signInClient({ clientId, secret }))}
-      >
-        {words.kept}
+      <ErrorMessage error={error} />
+      <button type="button" class="button primary" onClick={() => void run(() => signInClient({ clientId, secret }))}>
+        {strings.secretSaved}
       </button>
     </section>
   );
@@ -118,18 +114,18 @@ export function NewClient({ client }: { readonly client: RegisteredClient }) {
 
 interface SignInFormProps {
   /** What is said when the credentials are wrong. */
-  readonly refusal: string;
+  readonly invalidMessage: string;
   readonly signIn: (form: HTMLFormElement) => Promise<void>;
   readonly children: ComponentChildren;
 }
 
-function SignInForm({ refusal, signIn, children }: SignInFormProps) {
-  const { isBusy, error, submit } = useAttempt();
+function SignInForm({ invalidMessage, signIn, children }: SignInFormProps) {
+  const { isBusy, error, submit } = useAction();
   const isRefused = error instanceof DepositoProblem && error.slug === "unauthenticated";
   return (
     <form class="fields" onSubmit={submit(signIn)}>
       {children}
-      <ProblemNote error={error} words={isRefused ? refusal : undefined} />
+      <ErrorMessage error={error} message={isRefused ? invalidMessage : undefined} />
       <button type="submit" class="button primary" disabled={isBusy}>
         {text.value.signIn.submit}
       </button>
@@ -138,17 +134,17 @@ function SignInForm({ refusal, signIn, children }: SignInFormProps) {
 }
 
 export function ClientForm() {
-  const words = text.value.signIn;
+  const strings = text.value.signIn;
   const signIn = (form: HTMLFormElement) =>
-    signInClient({ clientId: typedText(form, "id"), secret: typedText(form, "secret") });
+    signInClient({ clientId: fieldValue(form, "id"), secret: fieldValue(form, "secret") });
   return (
-    <SignInForm refusal={words.wrongClient} signIn={signIn}>
+    <SignInForm invalidMessage={strings.wrongClient} signIn={signIn}>
       <label>
-        <span>{words.clientId}</span>
+        <span>{strings.clientId}</span>
         <input name="id" class="mono" required autocomplete="username" spellcheck={false} autocapitalize="none" />
       </label>
       <label>
-        <span>{words.secret}</span>
+        <span>{strings.secret}</span>
         <input name="secret" class="mono" type="password" required autocomplete="current-password" />
       </label>
     </SignInForm>
@@ -156,13 +152,13 @@ export function ClientForm() {
 }
 
 export function OperatorForm() {
-  const words = text.value.signIn;
+  const strings = text.value.signIn;
   return (
-    <SignInForm refusal={words.wrongToken} signIn={(form) => signInOperator(typedText(form, "token"))}>
+    <SignInForm invalidMessage={strings.wrongToken} signIn={(form) => signInOperator(fieldValue(form, "token"))}>
       {/* Password managers keep a name with each secret. */}
       <input type="text" autocomplete="username" value="operator" readOnly hidden />
       <label>
-        <span>{words.adminToken}</span>
+        <span>{strings.adminToken}</span>
         <input name="token" class="mono" type="password" required autocomplete="current-password" />
       </label>
     </SignInForm>

@@ -3,14 +3,14 @@ import { useEffect, useState } from "preact/hooks";
 type FormEvent = SubmitEvent & { readonly currentTarget: HTMLFormElement };
 
 /** Runs an action of the user; tells whether it is under way, and why the last one failed. */
-export function useAttempt() {
+export function useAction() {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
-  const attempt = async (act: () => Promise<unknown>): Promise<void> => {
+  const run = async (action: () => Promise<unknown>): Promise<void> => {
     setBusy(true);
     setError(undefined);
     try {
-      await act();
+      await action();
     } catch (thrown) {
       setError(thrown);
     } finally {
@@ -18,34 +18,34 @@ export function useAttempt() {
     }
   };
   /** The same for a form, which the browser itself sends nowhere. */
-  const submit = (act: (form: HTMLFormElement) => Promise<unknown>) => (event: FormEvent) => {
+  const submit = (action: (form: HTMLFormElement) => Promise<unknown>) => (event: FormEvent) => {
     event.preventDefault();
     const form = event.currentTarget;
-    void attempt(() => act(form));
+    void run(() => action(form));
   };
-  return { isBusy, error, attempt, submit };
+  return { isBusy, error, run, submit };
 }
 
-interface Asked<Answer> {
+interface QueryState<Data> {
   /** The key that the answer belongs to. */
   readonly key?: string;
-  readonly answer?: Answer;
+  readonly data?: Data;
   readonly error?: unknown;
 }
 
-/** The last answer of `ask`, which is called again when `key` changes. */
-export function useAnswer<Answer>(key: string, ask: (signal: AbortSignal) => Promise<Answer>): Asked<Answer> {
-  const [asked, setAsked] = useState<Asked<Answer>>({});
+/** The last answer of `load`, which is called again when `key` changes. */
+export function useQuery<Data>(key: string, load: (signal: AbortSignal) => Promise<Data>): QueryState<Data> {
+  const [state, setState] = useState<QueryState<Data>>({});
   useEffect(() => {
-    const left = new AbortController();
-    const keep = (answered: Asked<Answer>) => {
-      if (!left.signal.aborted) setAsked((before) => ({ ...before, error: undefined, ...answered, key }));
+    const controller = new AbortController();
+    const update = (result: QueryState<Data>) => {
+      if (!controller.signal.aborted) setState((previous) => ({ ...previous, error: undefined, ...result, key }));
     };
-    ask(left.signal).then(
-      (answer) => keep({ answer }),
-      (error: unknown) => keep({ error }),
+    load(controller.signal).then(
+      (data) => update({ data }),
+      (error: unknown) => update({ error }),
     );
-    return () => left.abort();
+    return () => controller.abort();
   }, [key]);
-  return asked;
+  return state;
 }

@@ -5,26 +5,26 @@ interface CopyButtonProps {
   readonly value: string;
   readonly label: string;
   /** What most people want here. */
-  readonly isMain?: boolean;
+  readonly isPrimary?: boolean;
 }
 
 /** Puts `value` on the clipboard. */
-export function CopyButton({ value, label, isMain = false }: CopyButtonProps) {
+export function CopyButton({ value, label, isPrimary = false }: CopyButtonProps) {
   const [isCopied, setCopied] = useState(false);
   const copy = async (button: HTMLElement) => {
     await copyText(value, button);
     setCopied(true);
     setTimeout(() => setCopied(false), 1500);
   };
-  const word = isCopied ? text.value.copied : text.value.copy;
+  const caption = isCopied ? text.value.copied : text.value.copy;
   return (
     <button
       type="button"
-      class={isMain ? "button primary" : "button quiet"}
-      aria-label={`${word}: ${label}`}
+      class={isPrimary ? "button primary" : "button quiet"}
+      aria-label={`${caption}: ${label}`}
       onClick={({ currentTarget }) => void copy(currentTarget)}
     >
-      {word}
+      {caption}
     </button>
   );
 }

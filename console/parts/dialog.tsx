@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { text } from "../text/text.ts";
-import { useAttempt } from "./asking.ts";
-import { ProblemNote } from "./problem-note.tsx";
+import { useAction } from "./asking.ts";
+import { ErrorMessage } from "./problem-note.tsx";
 
 interface DialogProps {
   readonly title: string;
@@ -45,14 +45,14 @@ interface ConfirmProps {
   readonly title: string;
   readonly detail: string;
   readonly action: string;
-  readonly isGrave?: boolean;
+  readonly isDestructive?: boolean;
   /** False while it cannot be done as the fields are filled in. */
   readonly isReady?: boolean;
   /** Fields to fill in, if there are any. */
   readonly children?: ComponentChildren;
   readonly onClose: () => void;
   /** The dialog stays, and says why, when it fails. */
-  readonly act: (form: HTMLFormElement) => Promise<unknown>;
+  readonly onConfirm: (form: HTMLFormElement) => Promise<unknown>;
 }
 
 /** Asks for a confirmation before an action. */
@@ -60,28 +60,28 @@ export function Confirm({
   title,
   detail,
   action,
-  isGrave = false,
+  isDestructive = false,
   isReady = true,
   children,
   onClose,
-  act,
+  onConfirm,
 }: ConfirmProps) {
-  const { isBusy, error, submit } = useAttempt();
-  const end = async (form: HTMLFormElement) => {
-    await act(form);
+  const { isBusy, error, submit } = useAction();
+  const confirm = async (form: HTMLFormElement) => {
+    await onConfirm(form);
     onClose();
   };
   return (
     <Dialog title={title} isBusy={isBusy} onClose={onClose}>
-      <form class="fields" onSubmit={submit(end)}>
+      <form class="fields" onSubmit={submit(confirm)}>
         <p>{detail}</p>
         {children}
-        <ProblemNote error={error} />
+        <ErrorMessage error={error} />
         <div class="dialog-actions">
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>
             {text.value.cancel}
           </button>
-          <button type="submit" class={isGrave ? "button grave" : "button primary"} disabled={isBusy || !isReady}>
+          <button type="submit" class={isDestructive ? "button grave" : "button primary"} disabled={isBusy || !isReady}>
             {action}
           </button>
         </div>

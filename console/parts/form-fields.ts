@@ -1,5 +1,5 @@
 /** What was typed, without the spaces that come with copying. */
-export function typedText(form: HTMLFormElement, name: string): string {
+export function fieldValue(form: HTMLFormElement, name: string): string {
   const value = new FormData(form).get(name);
   return typeof value === "string" ? value.trim() : "";
 }

@@ -1,33 +1,33 @@
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
-import { plainText } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { text } from "../text/text.ts";
 
-interface ProblemNoteProps {
+interface ErrorMessageProps {
   readonly error: unknown;
   /** Replaces the node's message where the page has a better one. */
-  readonly words?: string | undefined;
+  readonly message?: string | undefined;
 }
 
 /** The message of an error, with a link to its explanation; nothing without an error. */
-export function ProblemNote({ error, words }: ProblemNoteProps) {
+export function ErrorMessage({ error, message }: ErrorMessageProps) {
   if (error === undefined) return null;
-  const { requestId, whatToDo } = text.value;
-  if (words !== undefined || !(error instanceof DepositoProblem)) {
+  const { requestId, helpLink } = text.value;
+  if (message !== undefined || !(error instanceof DepositoProblem)) {
     return (
       <p class="problem" role="alert">
-        {words ?? plainText(wordsFor(error))}
+        {message ?? escapeUnprintable(describeError(error))}
       </p>
     );
   }
   return (
     <div class="problem" role="alert">
       <p>
-        <strong>{error.title}:</strong> {plainText(error.detail)}
+        <strong>{error.title}:</strong> {escapeUnprintable(error.detail)}
       </p>
       <p class="dim">
         {/* Opened beside the page, so that nothing here is lost. */}
         <a href={`/problems/${encodeURIComponent(error.slug)}`} target="_blank" rel="noreferrer">
-          {whatToDo}
+          {helpLink}
         </a>
         {error.requestId !== undefined && (
           <>
@@ -40,7 +40,7 @@ export function ProblemNote({ error, words }: ProblemNoteProps) {
   );
 }
 
-function wordsFor(error: unknown): string {
+function describeError(error: unknown): string {
   const { unreachable, digest, unexpected } = text.value.problems;
   if (error instanceof NodesUnreachable) return unreachable;
   if (error instanceof DigestMismatch) return digest;

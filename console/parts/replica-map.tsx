@@ -1,6 +1,6 @@
 import type { FileRecordJson } from "../../client/index.ts";
 import { cluster } from "../state/cluster.ts";
-import type { Standing } from "../state/entries.ts";
+import type { FileHealth } from "../state/entries.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 
@@ -8,30 +8,30 @@ type Replica = FileRecordJson["placement"][number];
 export type ReplicaState = Replica["state"];
 
 /** With more nodes than this, a map has a file's own replicas only, and no column for each node. */
-const mostColumns = 9;
+const maxColumns = 9;
 
 /** The nodes that have a column, in the cluster's order; none where they are too many. */
 export function mapColumns(): readonly string[] {
   const nodes = cluster.value?.nodes ?? [];
-  return nodes.length > mostColumns ? [] : nodes.map(({ id }) => id);
+  return nodes.length > maxColumns ? [] : nodes.map(({ id }) => id);
 }
 
 /** The replicas of a file in the order in which the nodes are shown everywhere. */
-export function placementOf<Known extends Pick<Replica, "node">>({
+export function placementOf<Item extends Pick<Replica, "node">>({
   placement,
 }: {
-  readonly placement: readonly Known[];
+  readonly placement: readonly Item[];
 }) {
   const order = (cluster.value?.nodes ?? []).map(({ id }) => id);
   return placement.toSorted((one, other) => order.indexOf(one.node) - order.indexOf(other.node));
 }
 
 /** The state of each replica in words. Where an operator must act first, a missing one is not called "being made". */
-export function replicaWords(
+export function replicaStateLabels(
   { remedy }: Pick<FileRecordJson, "remedy">,
-  { replicaStates, lastingStates }: Text,
+  { replicaStates, unrepairableStates }: Text,
 ): Readonly<Record<ReplicaState, string>> {
-  return remedy === undefined || remedy === "wait" ? replicaStates : { ...replicaStates, ...lastingStates };
+  return remedy === undefined || remedy === "wait" ? replicaStates : { ...replicaStates, ...unrepairableStates };
 }
 
 /** One mark: full where the replica is there, hollow while it is made. */
@@ -40,15 +40,15 @@ export function ReplicaMark({ state }: { readonly state: ReplicaState | "none" }
 }
 
 /** Where the replicas of a file are, at a glance: one column for each node. */
-export function ReplicaMap({ record }: { readonly record: Standing }) {
+export function ReplicaMap({ record }: { readonly record: FileHealth }) {
   const { replicas, state: fileState } = record;
   const placement = placementOf(record);
   const columns = mapColumns();
   const present = placement.filter(({ state }) => state === "present").length;
   const { fileStates } = text.value;
-  const states = replicaWords(record, text.value);
-  const how = fileState === "safe" ? [] : [fileStates[fileState]];
-  const label = [...how, ...placement.map(({ node, state }) => `${node}: ${states[state]}`)].join(", ");
+  const states = replicaStateLabels(record, text.value);
+  const stateLabels = fileState === "safe" ? [] : [fileStates[fileState]];
+  const label = [...stateLabels, ...placement.map(({ node, state }) => `${node}: ${states[state]}`)].join(", ");
   const marks =
     columns.length === 0
       ? placement.map(({ node, state }) => [node, state] as const)

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 
 /** A table whose rows end with what can be done to them. */
-export function TitledTable({
+export function ActionTable({
   label,
   titles,
   children,

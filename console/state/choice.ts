@@ -7,53 +7,55 @@ import { owner } from "./session.ts";
 // The files and folders of the list that were chosen, to do something with all of them.
 
 /** Entity tags by name, because a file that was replaced since was not the one that was chosen. */
-const ticks = signal<ReadonlyMap<string, string>>(new Map());
+const selectedEtags = signal<ReadonlyMap<string, string>>(new Map());
 /** The chosen ones that the list shows: nothing happens to what is out of sight. */
-export const chosen = computed(() => (ticks.value.size === 0 ? [] : rows.value.filter(isChosen)));
+export const selectedEntries = computed(() =>
+  selectedEtags.value.size === 0 ? [] : rows.value.filter(isEntrySelected),
+);
 /** The name that was reached last, with the keys or the mouse: there the keys go on. */
-export const reached = signal<string | undefined>(undefined);
+export const cursor = signal<string | undefined>(undefined);
 /** The name from which Shift chooses. */
-let begun: string | undefined;
+let rangeAnchor: string | undefined;
 
 effect(() => {
   void [folder.value, owner.value];
-  ticks.value = new Map();
-  reached.value = undefined;
-  begun = undefined;
+  selectedEtags.value = new Map();
+  cursor.value = undefined;
+  rangeAnchor = undefined;
 });
 
-export function isChosen(entry: Entry): boolean {
-  return ticks.value.get(entry.name) === tagOf(entry);
+export function isEntrySelected(entry: Entry): boolean {
+  return selectedEtags.value.get(entry.name) === etagOf(entry);
 }
 
-function tagOf(entry: Entry): string {
+function etagOf(entry: Entry): string {
   return entry.type === "file" ? entry.etag : "";
 }
 
 /** Goes to an entry, where the next range begins. */
-export function reach({ name }: Entry): void {
-  reached.value = name;
-  begun = name;
+export function moveCursor({ name }: Entry): void {
+  cursor.value = name;
+  rangeAnchor = name;
 }
 
 /** Chooses what lies between the entry where the range begins and this one, and nothing else, as Shift does in a file manager. */
-export function chooseUpTo({ name }: Entry): void {
-  reached.value = name;
-  const places = [begun, name].map((each) => rows.value.findIndex((entry) => entry.name === each));
-  const range = rows.value.slice(Math.max(Math.min(...places), 0), Math.max(...places) + 1);
-  ticks.value = new Map(range.map((entry) => [entry.name, tagOf(entry)]));
+export function selectRangeTo({ name }: Entry): void {
+  cursor.value = name;
+  const indexes = [rangeAnchor, name].map((endpoint) => rows.value.findIndex((entry) => entry.name === endpoint));
+  const range = rows.value.slice(Math.max(Math.min(...indexes), 0), Math.max(...indexes) + 1);
+  selectedEtags.value = new Map(range.map((entry) => [entry.name, etagOf(entry)]));
 }
 
-export function choose(entries: readonly Entry[], isWanted: boolean): void {
-  const next = new Map(ticks.value);
+export function setSelection(entries: readonly Entry[], isSelected: boolean): void {
+  const next = new Map(selectedEtags.value);
   for (const entry of entries) {
-    if (isWanted) next.set(entry.name, tagOf(entry));
+    if (isSelected) next.set(entry.name, etagOf(entry));
     else next.delete(entry.name);
   }
-  ticks.value = next;
+  selectedEtags.value = next;
 }
 
 /** They are not chosen any more, whether they are shown or not. */
-export function forget(names: ReadonlySet<string>): void {
-  ticks.value = new Map([...ticks.value].filter(([name]) => !names.has(name)));
+export function deselectNames(names: ReadonlySet<string>): void {
+  selectedEtags.value = new Map([...selectedEtags.value].filter(([name]) => !names.has(name)));
 }

@@ -1,26 +1,26 @@
 import { computed, effect, signal } from "@preact/signals";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
-import { connectedTo, followEvents, forgetEvents } from "./events.ts";
-import { endIfRefused, endpoints, session, viewer } from "./session.ts";
+import { clearEvents, connectedTo, followEvents } from "./events.ts";
+import { endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
 /**
  * `lost`: this node does not answer, and the shown state is an old one. `refused`: it answers, but does not serve yet
  * or has no majority.
  */
-export type Contact = "connecting" | "live" | "lost" | "refused";
+export type ConnectionState = "connecting" | "live" | "lost" | "refused";
 
 const pollMs = 2000;
 /** The title of a tab is seen while the tab is not. */
 const hiddenPollMs = 30_000;
 /** A node looks for a majority for some seconds before it refuses. */
-const silenceMs = 10_000;
+const timeoutMs = 10_000;
 
 export const cluster = signal<ClusterStatusJson | undefined>(undefined);
-export const contact = signal<Contact>("connecting");
-export const refusal = signal<DepositoProblem | undefined>(undefined);
+export const connection = signal<ConnectionState>("connecting");
+export const connectionProblem = signal<DepositoProblem | undefined>(undefined);
 
 /** The node that the page came from, if the address says which. */
-export const ownNode = computed(() => {
+export const localNode = computed(() => {
   const nodes = cluster.value?.nodes ?? [];
   const port = Number(location.port || (location.protocol === "https:" ? 443 : 80));
   const candidates = nodes.filter(({ api }) => api.port === port);
@@ -35,19 +35,19 @@ export function originOf({ api, url }: Pick<ClusterNodeJson, "api" | "url">): st
   const name = api.host.includes(":") ? `[${api.host}]` : api.host;
   // A page that came by TLS may use nothing else; proxies may add it where the nodes have none.
   const isSecure = location.protocol === "https:" || url?.startsWith("https:") === true;
-  const host = api.host === ownNode.value?.api.host ? location.hostname : name;
+  const host = api.host === localNode.value?.api.host ? location.hostname : name;
   return new URL(`${isSecure ? "https" : "http"}://${host}:${api.port}`).origin;
 }
 
 /** The node that answers: the page's own, or another one while that is gone. */
-export const answeringNode = computed(() => {
-  const own = ownNode.value;
-  if (own === undefined || own.state === "up") return own;
+export const respondingNode = computed(() => {
+  const local = localNode.value;
+  if (local === undefined || local.state === "up") return local;
   return cluster.value?.nodes.find((node) => originOf(node) === connectedTo.value);
 });
 
 /** The highest replica count that a node accepts: drained and leaving nodes take nothing new, so they do not count. */
-export const mostReplicas = computed(
+export const maxReplicas = computed(
   () =>
     (cluster.value?.nodes ?? []).filter(({ condition }) => !["draining", "leaving", "lost"].includes(condition)).length,
 );
@@ -61,7 +61,7 @@ export async function refreshCluster(): Promise<void> {
     isStale = true;
     return refreshing;
   }
-  refreshing = look();
+  refreshing = fetchStatus();
   await refreshing;
   refreshing = undefined;
   if (isStale) {
@@ -70,48 +70,48 @@ export async function refreshCluster(): Promise<void> {
   }
 }
 
-async function look(): Promise<void> {
-  const asked = viewer.value;
-  if (asked === undefined) return;
+async function fetchStatus(): Promise<void> {
+  const requester = statusClient.value;
+  if (requester === undefined) return;
   try {
-    const status = await asked.cluster({ signal: AbortSignal.timeout(silenceMs) });
-    if (viewer.value !== asked) return;
+    const status = await requester.cluster({ signal: AbortSignal.timeout(timeoutMs) });
+    if (statusClient.value !== requester) return;
     cluster.value = status;
-    contact.value = "live";
-    const others = status.nodes.filter(({ id }) => ownNode.value !== undefined && id !== ownNode.value.id);
-    const known = [location.origin, ...others.map(originOf)];
-    if (known.join() !== endpoints.value.join()) endpoints.value = known;
+    connection.value = "live";
+    const others = status.nodes.filter(({ id }) => localNode.value !== undefined && id !== localNode.value.id);
+    const origins = [location.origin, ...others.map(originOf)];
+    if (origins.join() !== endpoints.value.join()) endpoints.value = origins;
   } catch (error) {
-    if (viewer.value !== asked) return;
-    endIfRefused(error);
-    refusal.value = error instanceof DepositoProblem ? error : undefined;
-    contact.value = refusal.value === undefined ? "lost" : "refused";
+    if (statusClient.value !== requester) return;
+    signOutIfUnauthenticated(error);
+    connectionProblem.value = error instanceof DepositoProblem ? error : undefined;
+    connection.value = connectionProblem.value === undefined ? "lost" : "refused";
   }
 }
 
 /** Keeps the state of the cluster up to date after a sign-in: by its events, and by asking now and then. */
 export function followCluster(): void {
-  const isSeen = signal(!document.hidden);
+  const isVisible = signal(!document.hidden);
   document.addEventListener("visibilitychange", () => {
-    isSeen.value = !document.hidden;
+    isVisible.value = !document.hidden;
   });
   effect(() => {
     const { client, adminToken } = session.value;
     if (client === undefined && adminToken === undefined) {
       cluster.value = undefined;
-      contact.value = "connecting";
+      connection.value = "connecting";
     }
-    return forgetEvents;
+    return clearEvents;
   });
   effect(() => {
-    if (viewer.value === undefined) return undefined;
+    if (statusClient.value === undefined) return undefined;
     void refreshCluster();
-    const timer = setInterval(() => void refreshCluster(), isSeen.value ? pollMs : hiddenPollMs);
+    const timer = setInterval(() => void refreshCluster(), isVisible.value ? pollMs : hiddenPollMs);
     return () => clearInterval(timer);
   });
   // A browser opens six connections to a node for all its tabs, and an event stream keeps one: hidden tabs must give theirs up.
   effect(() => {
-    if (viewer.value === undefined || !isSeen.value) return undefined;
+    if (statusClient.value === undefined || !isVisible.value) return undefined;
     return followEvents(() => void refreshCluster());
   });
 }

@@ -1,14 +1,14 @@
 import type { DepositAnswerJson, FileRecordJson } from "../../client/index.ts";
 
 /** The progress of one deposit of this page. */
-export type Stage =
+export type DepositStage =
   | { readonly type: "waiting" }
-  /** `trouble`: why nothing is sent at the moment; it is tried again. */
+  /** `retryError`: why nothing is sent at the moment; it is tried again. */
   | {
       readonly type: "sending";
       readonly sentBytes: number;
       readonly bytesPerSecond: number;
-      readonly trouble?: Error;
+      readonly retryError?: Error;
     }
   /** The node is silent, or reaches no majority: it begins again by itself once there is an answer. */
   | { readonly type: "cut-off" }
@@ -20,7 +20,7 @@ export type Stage =
       readonly type: "replicating";
       readonly present: number;
       readonly wanted: number;
-      readonly answer: DepositAnswerJson;
+      readonly response: DepositAnswerJson;
     }
   | { readonly type: "done"; readonly outcome: DepositAnswerJson["outcome"] }
   /**
@@ -40,8 +40,8 @@ export interface Deposit {
   readonly name: string;
   readonly file: File;
   readonly replicas: number | undefined;
-  readonly stage: Stage;
-  readonly stopping: AbortController;
+  readonly stage: DepositStage;
+  readonly controller: AbortController;
   /** The entity tag of the only file that it may replace. */
   readonly replaces: string | undefined;
   /** How often it was cut off. */
@@ -49,22 +49,22 @@ export interface Deposit {
 }
 
 /** The user need not wait any more: they were acknowledged, though the last replicas may wait for a dead node, or given up. */
-export const endStages: readonly Stage["type"][] = ["done", "replicating", "kept", "stopped"];
+export const finalStages: readonly DepositStage["type"][] = ["done", "replicating", "kept", "stopped"];
 /** They take one of the connections. While all are cut off, no other deposit is tried in vain. */
-export const busyStages: readonly Stage["type"][] = ["sending", "cut-off", "comparing", "settling"];
+export const activeStages: readonly DepositStage["type"][] = ["sending", "cut-off", "comparing", "settling"];
 
 /** Once all bytes are there, the nodes finish the deposit. */
-export function mayStop({ stage }: Deposit): boolean {
-  return stage.type !== "settling" && !endStages.includes(stage.type);
+export function canStop({ stage }: Deposit): boolean {
+  return stage.type !== "settling" && !finalStages.includes(stage.type);
 }
 
 /** The deposit is safe already; the last replicas are shown as they come. */
-export function stageOf(answer: DepositAnswerJson, { replicas, placement }: FileRecordJson): Stage {
+export function stageOf(response: DepositAnswerJson, { replicas, placement }: FileRecordJson): DepositStage {
   const present = placement.filter(({ state }) => state === "present").length;
-  return replicating(answer, present, replicas);
+  return replicationStage(response, present, replicas);
 }
 
-export function replicating(answer: DepositAnswerJson, present: number, wanted: number): Stage {
-  if (present >= wanted) return { type: "done", outcome: answer.outcome };
-  return { type: "replicating", present, wanted, answer };
+export function replicationStage(response: DepositAnswerJson, present: number, wanted: number): DepositStage {
+  if (present >= wanted) return { type: "done", outcome: response.outcome };
+  return { type: "replicating", present, wanted, response };
 }

@@ -7,63 +7,80 @@ import {
   type Retry,
 } from "../../client/index.ts";
 import { hexOf, newSha256 } from "../../client/sha256.ts";
-import { piecesOf } from "../../client/source.ts";
-import { busyStages, type Deposit, endStages, mayStop, replicating, type Stage, stageOf } from "./deposit-stage.ts";
-import type { GivenFile } from "./dropped-files.ts";
+import { iterateChunks } from "../../client/source.ts";
+import {
+  activeStages,
+  canStop,
+  type Deposit,
+  type DepositStage,
+  finalStages,
+  replicationStage,
+  stageOf,
+} from "./deposit-stage.ts";
+import type { PickedFile } from "./dropped-files.ts";
 import { onFileEvent } from "./events.ts";
-import { askBeforeLeaving } from "./leaving.ts";
-import { noteChange } from "./listing.ts";
-import { carrier, client, endIfRefused, hasEnded, isRefused, newCarrier, owner, refreshAccount } from "./session.ts";
+import { warnBeforeUnload } from "./leaving.ts";
+import { applyChange } from "./listing.ts";
+import {
+  client,
+  hasExpired,
+  isUnauthenticated,
+  newTransferClient,
+  owner,
+  refreshAccount,
+  signOutIfUnauthenticated,
+  transferClient,
+} from "./session.ts";
 
 /** So many are sent at a time; a browser has six connections for all it does with one node. */
 const maxSending = 3;
 /** From this size on files go in parts: after a break only the rest is sent again. */
-const partsFromBytes = 8 * 1024 * 1024;
+const multipartThresholdBytes = 8 * 1024 * 1024;
 /** What a node has of such a file is worth waiting for it. */
-const partsPatienceMs = 10 * 60_000;
+const multipartRetryLimitMs = 10 * 60_000;
 /** A deposit that is cut off more often may itself be the reason, as where a proxy breaks off what is too large for it. */
 const maxOutages = 3;
-const lookEveryMs = 5000;
+const pollMs = 5000;
 const refreshAfterMs = 100;
 
 export const deposits = signal<readonly Deposit[]>([]);
 /** Of new files; undefined: as the cluster or the file itself has it. */
-export const replicasOfNew = signal<number | undefined>(undefined);
+export const newFileReplicas = signal<number | undefined>(undefined);
 
-export const finished = computed(() => deposits.value.filter(({ stage }) => endStages.includes(stage.type)));
+export const finished = computed(() => deposits.value.filter(({ stage }) => finalStages.includes(stage.type)));
 
 /** Leaving the page or the session would end them. */
 export const isSending = computed(() =>
-  deposits.value.some(({ stage }) => stage.type === "waiting" || busyStages.includes(stage.type)),
+  deposits.value.some(({ stage }) => stage.type === "waiting" || activeStages.includes(stage.type)),
 );
 const isReplicating = computed(() => deposits.value.some(({ stage }) => stage.type === "replicating"));
 
-askBeforeLeaving(isSending);
+warnBeforeUnload(isSending);
 
 // Files are only deposited for the client that added them. After a new sign-in of that client they continue.
 effect(() => {
   const clientId = owner.value;
   untracked(() => {
-    if (clientId === undefined && hasEnded.value) return;
-    for (const each of deposits.value) if (each.owner !== clientId) each.stopping.abort();
-    deposits.value = deposits.value.filter((each) => each.owner === clientId);
+    if (clientId === undefined && hasExpired.value) return;
+    for (const deposit of deposits.value) if (deposit.owner !== clientId) deposit.controller.abort();
+    deposits.value = deposits.value.filter((deposit) => deposit.owner === clientId);
     sendNext();
   });
 });
 
-let count = 0;
+let lastId = 0;
 
 /** Deposits what was dropped or chosen into `folder`, which is empty or ends with `/`. */
-export function depositFiles(given: readonly GivenFile[], folder = ""): void {
-  const added = given.map(
+export function depositFiles(files: readonly PickedFile[], folder = ""): void {
+  const added = files.map(
     ({ path, file }): Deposit => ({
-      id: ++count,
+      id: ++lastId,
       owner: owner.value,
       name: `${folder}${path}`,
       file,
-      replicas: replicasOfNew.value,
+      replicas: newFileReplicas.value,
       stage: { type: "waiting" },
-      stopping: new AbortController(),
+      controller: new AbortController(),
       replaces: undefined,
       outages: 0,
     }),
@@ -74,82 +91,84 @@ export function depositFiles(given: readonly GivenFile[], folder = ""): void {
 }
 
 /** Gives up what was not deposited yet. Where another file has the name, that one stays. */
-export function stop(some: readonly Deposit[]): void {
-  const open = new Set(some.filter(mayStop).map(({ id }) => id));
-  for (const { id, stopping } of deposits.value) if (open.has(id)) stopping.abort();
-  deposits.value = deposits.value.map((each) =>
-    open.has(each.id) ? { ...each, stage: { type: each.stage.type === "exists" ? "kept" : "stopped" } } : each,
+export function stop(targets: readonly Deposit[]): void {
+  const stoppableIds = new Set(targets.filter(canStop).map(({ id }) => id));
+  for (const { id, controller } of deposits.value) if (stoppableIds.has(id)) controller.abort();
+  deposits.value = deposits.value.map((deposit) =>
+    stoppableIds.has(deposit.id)
+      ? { ...deposit, stage: { type: deposit.stage.type === "exists" ? "kept" : "stopped" } }
+      : deposit,
   );
 }
 
 /** Deposits again from the start, and replaces a file of that name only if it is still the one that was shown. */
-export function retry(some: readonly Deposit[]): void {
-  const ids = new Set(some.map(({ id }) => id));
-  deposits.value = deposits.value.map((each) => {
-    const { id, stage } = each;
-    if (!ids.has(id) || (stage.type !== "exists" && stage.type !== "failed")) return each;
-    const replaces = stage.type === "exists" ? stage.etag : each.replaces;
-    return { ...each, replaces, outages: 0, stage: { type: "waiting" }, stopping: new AbortController() };
+export function retry(targets: readonly Deposit[]): void {
+  const ids = new Set(targets.map(({ id }) => id));
+  deposits.value = deposits.value.map((deposit) => {
+    const { id, stage } = deposit;
+    if (!ids.has(id) || (stage.type !== "exists" && stage.type !== "failed")) return deposit;
+    const replaces = stage.type === "exists" ? stage.etag : deposit.replaces;
+    return { ...deposit, replaces, outages: 0, stage: { type: "waiting" }, controller: new AbortController() };
   });
   sendNext();
 }
 
 export function dismissFinished(): void {
-  deposits.value = deposits.value.filter(({ stage }) => !endStages.includes(stage.type));
+  deposits.value = deposits.value.filter(({ stage }) => !finalStages.includes(stage.type));
 }
 
-function move(id: number, stage: Stage): void {
-  change(id, { stage });
+function setStage(id: number, stage: DepositStage): void {
+  update(id, { stage });
 }
 
-function change(id: number, changes: Partial<Deposit>): void {
-  deposits.value = deposits.value.map((each) => (each.id === id ? { ...each, ...changes } : each));
+function update(id: number, changes: Partial<Deposit>): void {
+  deposits.value = deposits.value.map((deposit) => (deposit.id === id ? { ...deposit, ...changes } : deposit));
 }
 
 function sendNext(): void {
-  const by = carrier.value;
-  if (by === undefined) return;
-  const sending = deposits.value.filter(({ stage }) => busyStages.includes(stage.type)).length;
+  const api = transferClient.value;
+  if (api === undefined) return;
+  const sending = deposits.value.filter(({ stage }) => activeStages.includes(stage.type)).length;
   const next = deposits.value.filter(({ stage }) => stage.type === "waiting").slice(0, maxSending - sending);
   batch(() => {
-    for (const each of next) move(each.id, { type: "sending", sentBytes: 0, bytesPerSecond: 0 });
+    for (const deposit of next) setStage(deposit.id, { type: "sending", sentBytes: 0, bytesPerSecond: 0 });
   });
-  for (const each of next) void send(each, by);
+  for (const deposit of next) void send(deposit, api);
 }
 
-async function send(deposit: Deposit, by: DepositoClient): Promise<void> {
-  const { id, name, file, replicas, stopping, replaces } = deposit;
-  const isStopped = () => stopping.signal.aborted;
-  const inParts = file.size >= partsFromBytes;
+async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
+  const { id, name, file, replicas, controller, replaces } = deposit;
+  const isStopped = () => controller.signal.aborted;
+  const inParts = file.size >= multipartThresholdBytes;
   let sentBytes = 0;
   /** Since the last break, for the speed. */
-  let begun = { atMs: performance.now(), bytes: 0 };
+  let rateStart = { atMs: performance.now(), bytes: 0 };
   const onRetry = ({ error }: Retry) => {
-    begun = { atMs: performance.now(), bytes: sentBytes };
-    if (!isStopped()) move(id, { type: "sending", sentBytes, bytesPerSecond: 0, trouble: error });
+    rateStart = { atMs: performance.now(), bytes: sentBytes };
+    if (!isStopped()) setStage(id, { type: "sending", sentBytes, bytesPerSecond: 0, retryError: error });
   };
   try {
-    const sender = newCarrier({ onRetry, limitMs: inParts ? partsPatienceMs : undefined }) ?? by;
+    const sender = newTransferClient({ onRetry, limitMs: inParts ? multipartRetryLimitMs : undefined }) ?? api;
     // A slice has no type. A browser would send that of the file, which it guesses by the name alone: the node looks at the bytes, too.
-    const answer = await sender.put(name, file.slice(), {
+    const response = await sender.put(name, file.slice(), {
       inParts,
       replicas,
       ifMatch: replaces,
       ifNoneMatch: replaces === undefined ? "*" : undefined,
-      signal: stopping.signal,
+      signal: controller.signal,
       onProgress: ({ bytes }) => {
         if (isStopped()) return;
         sentBytes = bytes;
-        const seconds = Math.max((performance.now() - begun.atMs) / 1000, 0.001);
-        const bytesPerSecond = Math.max(bytes - begun.bytes, 0) / seconds;
-        move(id, bytes === file.size ? { type: "settling" } : { type: "sending", sentBytes, bytesPerSecond });
+        const seconds = Math.max((performance.now() - rateStart.atMs) / 1000, 0.001);
+        const bytesPerSecond = Math.max(bytes - rateStart.bytes, 0) / seconds;
+        setStage(id, bytes === file.size ? { type: "settling" } : { type: "sending", sentBytes, bytesPerSecond });
       },
     });
-    move(id, stageOf(answer, answer));
-    noteChange(name, answer);
+    setStage(id, stageOf(response, response));
+    applyChange(name, response);
   } catch (error) {
-    const next = await afterFailure(error, deposit, by);
-    if (!isStopped()) change(id, next);
+    const next = await afterFailure(error, deposit, api);
+    if (!isStopped()) update(id, next);
   } finally {
     sendNext();
     refreshSoon();
@@ -158,23 +177,23 @@ async function send(deposit: Deposit, by: DepositoClient): Promise<void> {
 
 async function afterFailure(
   error: unknown,
-  { id, name, file, stopping, replaces, outages }: Deposit,
-  by: DepositoClient,
+  { id, name, file, controller, replaces, outages }: Deposit,
+  api: DepositoClient,
 ): Promise<Partial<Deposit>> {
-  if (isRefused(error)) {
-    if (carrier.value === by) endIfRefused(error);
+  if (isUnauthenticated(error)) {
+    if (transferClient.value === api) signOutIfUnauthenticated(error);
     return { stage: { type: "waiting" } };
   }
-  if (isCutOff(error) && outages < maxOutages && !stopping.signal.aborted) {
-    move(id, { type: "cut-off" });
-    await untilAnswered(name, by, stopping.signal);
+  if (isOutage(error) && outages < maxOutages && !controller.signal.aborted) {
+    setStage(id, { type: "cut-off" });
+    await waitUntilAvailable(name, api, controller.signal);
     return { stage: { type: "waiting" }, outages: outages + 1 };
   }
   if (!hasSlug(error, "precondition-failed")) return { stage: { type: "failed", error } };
   try {
-    const record = await by.stat(name, { signal: stopping.signal });
-    if (!stopping.signal.aborted) move(id, { type: "comparing" });
-    if (await isKept(file, record, stopping.signal))
+    const record = await api.stat(name, { signal: controller.signal });
+    if (!controller.signal.aborted) setStage(id, { type: "comparing" });
+    if (await isAlreadyStored(file, record, controller.signal))
       return { stage: stageOf({ ...record, outcome: "unchanged" }, record) };
     return { stage: { type: "exists", etag: record.etag, isNewer: replaces !== undefined } };
   } catch (thrown) {
@@ -185,26 +204,30 @@ async function afterFailure(
 }
 
 /** Whether no deposit can succeed now, whatever it is of. */
-function isCutOff(error: unknown): boolean {
+function isOutage(error: unknown): boolean {
   return error instanceof NodesUnreachable || hasSlug(error, "no-quorum");
 }
 
 /** Reads the name's record, which takes a majority like a deposit. Each request is repeated for a while, with pauses. */
-async function untilAnswered(name: string, by: DepositoClient, signal: AbortSignal): Promise<void> {
-  let isSilent = true;
-  while (isSilent && !signal.aborted) isSilent = await by.stat(name, { signal }).then(() => false, isCutOff);
+async function waitUntilAvailable(name: string, api: DepositoClient, signal: AbortSignal): Promise<void> {
+  let isDown = true;
+  while (isDown && !signal.aborted) isDown = await api.stat(name, { signal }).then(() => false, isOutage);
 }
 
 /**
  * Whether the cluster has these very bytes, and a node to read them from: an earlier deposit of them is refused like one of another file,
  * also when only its answer was lost.
  */
-async function isKept(file: File, { size, sha256, state }: FileRecordJson, signal: AbortSignal): Promise<boolean> {
+async function isAlreadyStored(
+  file: File,
+  { size, sha256, state }: FileRecordJson,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (size !== file.size || state === "lost" || state === "unreachable") return false;
   const hash = newSha256();
-  for await (const piece of piecesOf(file.stream())) {
+  for await (const chunk of iterateChunks(file.stream())) {
     signal.throwIfAborted();
-    hash.update(piece);
+    hash.update(chunk);
   }
   return hexOf(hash.digest()) === sha256;
 }
@@ -213,47 +236,47 @@ function hasSlug(error: unknown, slug: string): boolean {
   return error instanceof DepositoProblem && error.slug === slug;
 }
 
-let soon: ReturnType<typeof setTimeout> | undefined;
+let refreshTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** Refreshes once for all deposits that end together. */
 function refreshSoon(): void {
-  soon ??= setTimeout(() => {
-    soon = undefined;
+  refreshTimer ??= setTimeout(() => {
+    refreshTimer = undefined;
     void refreshAccount().catch(() => undefined); // the header shows whether the node answers
   }, refreshAfterMs);
 }
 
 onFileEvent(({ name, version, present, replicas }) => {
   for (const { id, stage } of deposits.value)
-    if (stage.type === "replicating" && stage.answer.name === name && stage.answer.version <= version)
-      move(id, replicating(stage.answer, present, replicas));
+    if (stage.type === "replicating" && stage.response.name === name && stage.response.version <= version)
+      setStage(id, replicationStage(stage.response, present, replicas));
 });
 
 // An event can be missed, and none tells that a file was deleted or is another one now.
 effect(() => {
   if (!isReplicating.value) return undefined;
-  let isLooking = false;
+  let isPolling = false;
   const timer = setInterval(async () => {
-    if (isLooking) return;
-    isLooking = true;
-    await lookAtReplicas();
-    isLooking = false;
-  }, lookEveryMs);
+    if (isPolling) return;
+    isPolling = true;
+    await pollReplicas();
+    isPolling = false;
+  }, pollMs);
   return () => clearInterval(timer);
 });
 
-async function lookAtReplicas(): Promise<void> {
+async function pollReplicas(): Promise<void> {
   for (const { id, stage } of deposits.value) {
     if (stage.type !== "replicating") continue;
-    const { answer } = stage;
+    const { response } = stage;
     try {
-      const record = await client.value?.stat(answer.name);
+      const record = await client.value?.stat(response.name);
       if (record === undefined) return;
-      const isSame = record.sha256 === answer.sha256;
-      move(id, isSame ? stageOf(answer, record) : { type: "done", outcome: answer.outcome });
+      const isSame = record.sha256 === response.sha256;
+      setStage(id, isSame ? stageOf(response, record) : { type: "done", outcome: response.outcome });
     } catch (error) {
       if (!hasSlug(error, "file-not-found")) return; // the next look may have an answer
-      move(id, { type: "done", outcome: answer.outcome });
+      setStage(id, { type: "done", outcome: response.outcome });
     }
   }
 }

@@ -1,22 +1,22 @@
 /** A dropped or chosen file, and its path in the folder that it came with. */
-export interface GivenFile {
+export interface PickedFile {
   readonly path: string;
   readonly file: File;
 }
 
 /** What was chosen in a dialog; with a folder each file says where in it it lies. */
-export function chosenFiles(files: FileList): readonly GivenFile[] {
+export function pickedFiles(files: FileList): readonly PickedFile[] {
   return Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 }
 
 /** All dropped files, including those in folders. Call it while the event is handled: afterwards the list is empty. */
-export async function droppedFiles(transfer: DataTransfer): Promise<readonly GivenFile[]> {
+export async function droppedFiles(transfer: DataTransfer): Promise<readonly PickedFile[]> {
   const entries = Array.from(transfer.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
-  if (entries.length === 0) return chosenFiles(transfer.files);
+  if (entries.length === 0) return pickedFiles(transfer.files);
   return (await Promise.all(entries.map(filesOf))).flat();
 }
 
-async function filesOf(entry: FileSystemEntry): Promise<readonly GivenFile[]> {
+async function filesOf(entry: FileSystemEntry): Promise<readonly PickedFile[]> {
   if (isFile(entry)) {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, unreadable(entry, reject)));
     return [{ path: entry.fullPath.replace(/^\//, ""), file }];
@@ -29,11 +29,11 @@ async function entriesOf(folder: FileSystemDirectoryEntry): Promise<readonly Fil
   const reader = folder.createReader();
   const all: FileSystemEntry[] = [];
   for (;;) {
-    const some = await new Promise<FileSystemEntry[]>((resolve, reject) =>
+    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) =>
       reader.readEntries(resolve, unreadable(folder, reject)),
     );
-    if (some.length === 0) return all;
-    all.push(...some);
+    if (batch.length === 0) return all;
+    all.push(...batch);
   }
 }
 

@@ -2,7 +2,7 @@ import type { FileRecordJson, RecordPage } from "../../client/index.ts";
 import { naturalKey } from "./natural-key.ts";
 
 /** Where the replicas of a file are, and how it is. Files of which the same is true share one. */
-export interface Standing extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
+export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
   readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "state">[];
 }
 
@@ -16,7 +16,7 @@ export interface FileEntry {
   readonly changedMs: number;
   readonly etag: string;
   readonly version: number;
-  readonly standing: Standing;
+  readonly health: FileHealth;
 }
 
 export interface FolderEntry {
@@ -29,7 +29,7 @@ export interface FolderEntry {
 export type Entry = FileEntry | FolderEntry;
 
 /** All that is in a folder, and in those in it. */
-export interface FolderSum {
+export interface FolderUsage {
   readonly files: number;
   readonly bytes: number;
   readonly replicaBytes: number;
@@ -37,15 +37,15 @@ export interface FolderSum {
 }
 
 /** By the folder's name; some may not be known yet. */
-export type Sums = ReadonlyMap<string, FolderSum>;
+export type UsageByFolder = ReadonlyMap<string, FolderUsage>;
 
 /** By what a list is ordered; folders come first in each order. */
-export interface Order {
+export interface SortOrder {
   readonly by: "name" | "size" | "changed";
   readonly isReversed: boolean;
 }
 
-export const byName: Order = { by: "name", isReversed: false };
+export const byName: SortOrder = { by: "name", isReversed: false };
 
 /** The entries of a page of what `folder` has. */
 export function entriesOf({ records, prefixes }: Pick<RecordPage, "records" | "prefixes">, folder: string): Entry[] {
@@ -67,7 +67,7 @@ export function fileEntry(record: FileRecordJson, folder: string): FileEntry {
     changedMs,
     etag,
     version,
-    standing: sharedStanding(record),
+    health: internHealth(record),
   };
 }
 
@@ -75,36 +75,41 @@ export function folderEntry(prefix: string, folder: string): FolderEntry {
   return { type: "folder", name: prefix, key: naturalKey(prefix.slice(folder.length, -1)) };
 }
 
-const standings = new Map<string, Standing>();
+const internedHealth = new Map<string, FileHealth>();
 
-function sharedStanding({ replicas, state, remedy, placement }: FileRecordJson): Standing {
-  const text = `${replicas} ${state} ${remedy} ${placement.map((each) => `${each.node} ${each.state}`).join()}`;
-  let known = standings.get(text);
-  if (known === undefined) {
-    known = { replicas, state, remedy, placement: placement.map((each) => ({ node: each.node, state: each.state })) };
-    standings.set(text, known);
+function internHealth({ replicas, state, remedy, placement }: FileRecordJson): FileHealth {
+  const text = `${replicas} ${state} ${remedy} ${placement.map((replica) => `${replica.node} ${replica.state}`).join()}`;
+  let cached = internedHealth.get(text);
+  if (cached === undefined) {
+    cached = {
+      replicas,
+      state,
+      remedy,
+      placement: placement.map((replica) => ({ node: replica.node, state: replica.state })),
+    };
+    internedHealth.set(text, cached);
   }
-  return known;
+  return cached;
 }
 
-export function inOrder(
+export function sortEntries(
   entries: readonly Entry[],
-  { by, isReversed }: Order,
-  sums: Sums = new Map(),
+  { by, isReversed }: SortOrder,
+  usage: UsageByFolder = new Map(),
 ): readonly Entry[] {
   const sign = isReversed ? -1 : 1;
-  const measure = measures[by];
+  const sortValue = sortValues[by];
   return entries.toSorted((one, other) => {
     if (one.type !== other.type) return one.type === "folder" ? -1 : 1;
-    const difference = measure(one, sums) - measure(other, sums);
+    const difference = sortValue(one, usage) - sortValue(other, usage);
     return sign * (difference || compare(one.key, other.key) || compare(one.name, other.name));
   });
 }
 
-const measures: Readonly<Record<Order["by"], (entry: Entry, sums: Sums) => number>> = {
+const sortValues: Readonly<Record<SortOrder["by"], (entry: Entry, usage: UsageByFolder) => number>> = {
   name: () => 0,
-  size: (entry, sums) => (entry.type === "file" ? entry.size : (sums.get(entry.name)?.bytes ?? 0)),
-  changed: (entry, sums) => (entry.type === "file" ? entry.changedMs : (sums.get(entry.name)?.changedMs ?? 0)),
+  size: (entry, usage) => (entry.type === "file" ? entry.size : (usage.get(entry.name)?.bytes ?? 0)),
+  changed: (entry, usage) => (entry.type === "file" ? entry.changedMs : (usage.get(entry.name)?.changedMs ?? 0)),
 };
 
 function compare(one: string, other: string): number {

@@ -1,9 +1,9 @@
 import { signal } from "@preact/signals";
 import type { ClusterEvent } from "../../client/index.ts";
-import { client, endIfRefused, operator } from "./session.ts";
+import { client, operator, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event, and when it arrived. */
-export interface Happening {
+export interface EventLogEntry {
   readonly id: number;
   readonly at: number;
   readonly event: ClusterEvent;
@@ -11,13 +11,13 @@ export interface Happening {
   readonly files?: Set<string>;
 }
 
-const maxHappenings = 200;
+const maxLogEntries = 200;
 const retryMs = 1000;
 
 /** The address of the node that tells the events. */
 export const connectedTo = signal<string | undefined>(undefined);
 /** The newest first. */
-export const happenings = signal<readonly Happening[]>([]);
+export const eventLog = signal<readonly EventLogEntry[]>([]);
 
 type FileEvent = Extract<ClusterEvent, { type: "file" }>;
 const fileListeners = new Set<(event: FileEvent) => void>();
@@ -29,13 +29,13 @@ export function onFileEvent(listener: (event: FileEvent) => void): () => void {
 }
 
 /** The last event about each thing: a connection begins with the present state, which is no news. */
-const known = new Map<string, string>();
-let count = 0;
+const lastEventByKey = new Map<string, string>();
+let lastId = 0;
 
 /** So that the next user does not see them. */
-export function forgetEvents(): void {
-  known.clear();
-  happenings.value = [];
+export function clearEvents(): void {
+  lastEventByKey.clear();
+  eventLog.value = [];
 }
 
 /**
@@ -43,50 +43,50 @@ export function forgetEvents(): void {
  * what changed meanwhile is reported too.
  */
 export function followEvents(onChange: () => void): () => void {
-  const ending = new AbortController();
-  const hear = (event: ClusterEvent) => {
+  const controller = new AbortController();
+  const onEvent = (event: ClusterEvent) => {
     if (event.type === "file") for (const listener of fileListeners) listener(event);
     if (event.type === "connected") connectedTo.value = event.endpoint;
-    if (!isNews(event)) return;
-    happenings.value = withNewest(event).slice(0, maxHappenings);
+    if (!isChange(event)) return;
+    eventLog.value = prependEvent(event).slice(0, maxLogEntries);
     onChange();
   };
   for (const source of [operator.value, client.value])
-    if (source !== undefined) void follow((signal) => source.events({ signal }), hear, ending.signal);
-  return () => ending.abort();
+    if (source !== undefined) void follow((signal) => source.events({ signal }), onEvent, controller.signal);
+  return () => controller.abort();
 }
 
 async function follow(
   open: (signal: AbortSignal) => AsyncIterable<ClusterEvent>,
-  hear: (event: ClusterEvent) => void,
+  onEvent: (event: ClusterEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      for await (const event of open(signal)) if (!signal.aborted) hear(event);
+      for await (const event of open(signal)) if (!signal.aborted) onEvent(event);
     } catch (error) {
-      if (!signal.aborted) endIfRefused(error);
+      if (!signal.aborted) signOutIfUnauthenticated(error);
     }
     await new Promise((resolve) => setTimeout(resolve, retryMs));
   }
 }
 
-function isNews(event: ClusterEvent): boolean {
+function isChange(event: ClusterEvent): boolean {
   if (event.type === "file") return true;
   const key = keyOf(event);
-  const told = JSON.stringify(event);
-  const before = known.get(key);
-  known.set(key, told);
+  const serialized = JSON.stringify(event);
+  const previous = lastEventByKey.get(key);
+  lastEventByKey.set(key, serialized);
   // The connections of an operator and of a client break together; that is reported once.
-  if (event.type === "connected") known.delete("disconnected");
-  if (event.type === "disconnected") return before === undefined;
-  return before !== undefined && before !== told && !isOldNews(event, JSON.parse(before) as ClusterEvent);
+  if (event.type === "connected") lastEventByKey.delete("disconnected");
+  if (event.type === "disconnected") return previous === undefined;
+  return previous !== undefined && previous !== serialized && !isRedundant(event, JSON.parse(previous) as ClusterEvent);
 }
 
 /** Only the beginning and the end of a repair are news, since the page shows its progress anyway; a term without a leader is none. */
-function isOldNews(event: ClusterEvent, before: ClusterEvent): boolean {
-  if (event.type === "repair" && before.type === "repair") return event.missing > 0 === before.missing > 0;
-  return event.type === "leader" && before.type === "leader" && event.leader === null && before.leader === null;
+function isRedundant(event: ClusterEvent, previous: ClusterEvent): boolean {
+  if (event.type === "repair" && previous.type === "repair") return event.missing > 0 === previous.missing > 0;
+  return event.type === "leader" && previous.type === "leader" && event.leader === null && previous.leader === null;
 }
 
 function keyOf(event: Exclude<ClusterEvent, { type: "file" }>): string {
@@ -107,14 +107,14 @@ function keyOf(event: Exclude<ClusterEvent, { type: "file" }>): string {
  * Files that change one after the other share a line, since thousands do after a node has died; each node that is emptied
  * has one.
  */
-function withNewest(event: ClusterEvent): readonly Happening[] {
-  const newest = { id: ++count, at: Date.now(), event };
-  const [last, ...others] = happenings.value;
+function prependEvent(event: ClusterEvent): readonly EventLogEntry[] {
+  const newest = { id: ++lastId, at: Date.now(), event };
+  const [last, ...others] = eventLog.value;
   if (event.type === "file") {
     const files = (last?.files ?? new Set()).add(event.name);
-    return [{ ...newest, files }, ...(last?.files === undefined ? happenings.value : others)];
+    return [{ ...newest, files }, ...(last?.files === undefined ? eventLog.value : others)];
   }
-  const isOlder = ({ event: other }: Happening) =>
+  const isSuperseded = ({ event: other }: EventLogEntry) =>
     event.type === "emptying" && other.type === "emptying" && other.id === event.id;
-  return [newest, ...happenings.value.filter((each) => !isOlder(each))];
+  return [newest, ...eventLog.value.filter((entry) => !isSuperseded(entry))];
 }

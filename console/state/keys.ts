@@ -1,11 +1,11 @@
 import { signal } from "@preact/signals";
-import { go } from "./route.ts";
+import { navigate } from "./route.ts";
 
 // Keys that work everywhere but in a field or a dialog. What they press is marked in the page with `data-key`.
 
 export const isHelpOpen = signal(false);
 
-export function listenForKeys(): () => void {
+export function listenForShortcuts(): () => void {
   document.addEventListener("keydown", onKey);
   return () => document.removeEventListener("keydown", onKey);
 }
@@ -16,15 +16,15 @@ function onKey(event: KeyboardEvent): void {
   if (document.querySelector("dialog[open]") !== null) return;
   if (event.target instanceof Element && event.target.closest("input:not([type=checkbox]), select, textarea") !== null)
     return;
-  const act = actionOf(event.key);
-  if (act === undefined) return;
+  const action = actionOf(event.key);
+  if (action === undefined) return;
   event.preventDefault();
-  act();
+  action();
 }
 
 function actionOf(key: string): (() => void) | undefined {
-  if (key === "1") return () => go("#/cluster");
-  if (key === "2") return () => go("#/files/");
+  if (key === "1") return () => navigate("#/cluster");
+  if (key === "2") return () => navigate("#/files/");
   if (key === "?")
     return () => {
       isHelpOpen.value = true;

@@ -1,11 +1,11 @@
 import { computed, effect, signal, untracked } from "@preact/signals";
 import type { DepositoClient, FileRecordJson, RecordPage } from "../../client/index.ts";
-import { byName, type Entry, entriesOf, inOrder, type Order } from "./entries.ts";
+import { byName, type Entry, entriesOf, type SortOrder, sortEntries } from "./entries.ts";
 import { onFileEvent } from "./events.ts";
-import { restAfter } from "./rest.ts";
+import { nextRefreshAt } from "./rest.ts";
 import { folder } from "./route.ts";
-import { client, endIfRefused, owner } from "./session.ts";
-import { refreshSums, stopSumming, sums } from "./sums.ts";
+import { client, owner, signOutIfUnauthenticated } from "./session.ts";
+import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./sums.ts";
 
 // The list of a folder. All of it comes into the page, a page of the node's after the other, and is ordered here: nodes know one order
 // only, that of the names' bytes.
@@ -21,20 +21,20 @@ export interface Listing {
 
 const pageSize = 1000;
 /** More would be higher than browsers can scroll. */
-const mostShown = 250_000;
-const lookEveryMs = 5000;
+const maxShown = 250_000;
+const pollMs = 5000;
 /** Changes that come together are shown together. */
-const togetherMs = 50;
+const debounceMs = 50;
 
 export const listing = signal<Listing | undefined>(undefined);
 export const listingError = signal<unknown>(undefined);
 /** What the names of files and folders have in them, at any depth. It belongs to the folder. */
 export const search = signal("");
-export const order = signal<Order>(byName);
+export const sortOrder = signal<SortOrder>(byName);
 /** What the list shows, in its order. */
 export const rows = computed(() => {
   const entries = listing.value?.entries ?? [];
-  return order.value === byName ? entries : inOrder(entries, order.value, sums.value);
+  return sortOrder.value === byName ? entries : sortEntries(entries, sortOrder.value, folderUsage.value);
 });
 
 // The next client that signs in must not see this one's files.
@@ -51,47 +51,47 @@ effect(() => {
 /** Files that are known to have changed, or to be gone, by name. */
 type Changes = Map<string, FileRecordJson | undefined>;
 
-interface Reading {
-  readonly ending: AbortController;
+interface ListingRead {
+  readonly controller: AbortController;
   /** What changed meanwhile: a page of before has them as they were. */
   readonly changes: Changes;
 }
 
-let reading: Reading | undefined;
-let restUntilMs = 0;
+let activeRead: ListingRead | undefined;
+let nextRefreshMs = 0;
 
 /** Reads what is shown from its beginning. A list that is there already stays until the new one is whole. */
 export async function readListing(): Promise<void> {
-  reading?.ending.abort();
-  reading = undefined;
-  const asked = client.peek();
-  const place = { folder: folder.peek(), search: search.peek() };
-  if (place.folder === undefined || asked === undefined) return;
-  const own: Reading = { ending: new AbortController(), changes: new Map() };
-  reading = own;
-  const beganMs = performance.now();
+  activeRead?.controller.abort();
+  activeRead = undefined;
+  const api = client.peek();
+  const scope = { folder: folder.peek(), search: search.peek() };
+  if (scope.folder === undefined || api === undefined) return;
+  const read: ListingRead = { controller: new AbortController(), changes: new Map() };
+  activeRead = read;
+  const startMs = performance.now();
   try {
-    await readInto({ folder: place.folder, search: place.search }, asked, own);
+    await readInto({ folder: scope.folder, search: scope.search }, api, read);
     listingError.value = undefined;
   } catch (error) {
-    if (own.ending.signal.aborted) return;
-    if (client.peek() === asked) endIfRefused(error);
+    if (read.controller.signal.aborted) return;
+    if (client.peek() === api) signOutIfUnauthenticated(error);
     listingError.value = error;
   } finally {
-    if (reading === own) {
-      reading = undefined;
-      restUntilMs = restAfter(beganMs);
+    if (activeRead === read) {
+      activeRead = undefined;
+      nextRefreshMs = nextRefreshAt(startMs);
     }
   }
 }
 
 async function readInto(
-  place: Pick<Listing, "folder" | "search">,
-  asked: DepositoClient,
-  { ending: { signal }, changes }: Reading,
+  scope: Pick<Listing, "folder" | "search">,
+  api: DepositoClient,
+  { controller: { signal }, changes }: ListingRead,
 ): Promise<void> {
-  const before = listing.peek();
-  const isNew = before?.folder !== place.folder || before.search !== place.search || before.extent === "coming";
+  const previous = listing.peek();
+  const isNew = previous?.folder !== scope.folder || previous.search !== scope.search || previous.extent === "coming";
   const found = new Map<string, Entry>();
   let extent: Listing["extent"] = "coming";
   let shown = 0;
@@ -99,57 +99,63 @@ async function readInto(
     for (const entry of entries) found.set(entry.name, entry);
   };
   const show = () => {
-    listing.value = withChanges({ ...place, entries: inOrder([...found.values()], byName), extent }, changes);
+    listing.value = withChanges({ ...scope, entries: sortEntries([...found.values()], byName), extent }, changes);
     shown = found.size;
   };
   /** They come first in a list, but may be last in its pages: a search for what only their names have finds them. */
   const readFolders = async () => {
-    for await (const { entries } of pagesOf({ ...place, search: "/" }, asked, signal)) add(entries);
+    for await (const { entries } of pagesOf({ ...scope, search: "/" }, api, signal)) add(entries);
     show();
   };
   const readPages = async () => {
-    for await (const { entries, isFirst, isLast } of pagesOf(place, asked, signal)) {
+    for await (const { entries, isFirst, isLast } of pagesOf(scope, api, signal)) {
       add(entries);
       if (isLast) extent = "whole";
-      else if (found.size >= mostShown) extent = "cut";
+      else if (found.size >= maxShown) extent = "cut";
       // Each time twice as many: so all the ordering costs no more than twice that of the last time.
       if (extent !== "coming" || (isNew && found.size >= 2 * shown)) show();
       if (extent !== "coming") return;
-      if (isFirst && isNew && place.search === "") await readFolders();
+      if (isFirst && isNew && scope.search === "") await readFolders();
     }
   };
-  if (place.search === "") void refreshSums(place.folder, asked);
+  if (scope.search === "") void refreshFolderUsage(scope.folder, api);
   await readPages();
 }
 
 async function* pagesOf(
-  { folder: prefix, search: sought }: Pick<Listing, "folder" | "search">,
-  asked: DepositoClient,
+  { folder: prefix, search: searchText }: Pick<Listing, "folder" | "search">,
+  api: DepositoClient,
   signal: AbortSignal,
 ) {
   let after: string | null | undefined;
   while (after !== null) {
     const isFirst = after === undefined;
-    const query = { prefix, delimiter: "/", search: sought === "" ? undefined : sought, after, limit: pageSize };
-    const page: RecordPage = await asked.page({ ...query, signal });
+    const query = {
+      prefix,
+      delimiter: "/",
+      search: searchText === "" ? undefined : searchText,
+      after,
+      limit: pageSize,
+    };
+    const page: RecordPage = await api.page({ ...query, signal });
     signal.throwIfAborted();
     after = page.next;
     yield { entries: entriesOf(page, prefix), isFirst, isLast: after === null };
   }
 }
 
-let waiting: Changes = new Map();
+let pendingChanges: Changes = new Map();
 
 /** Shows at once that a file is there as `record` has it, or is gone. */
-export function noteChange(name: string, record: FileRecordJson | undefined): void {
-  reading?.changes.set(name, record);
-  if (waiting.size === 0)
+export function applyChange(name: string, record: FileRecordJson | undefined): void {
+  activeRead?.changes.set(name, record);
+  if (pendingChanges.size === 0)
     setTimeout(() => {
-      const changes = waiting;
-      waiting = new Map();
+      const changes = pendingChanges;
+      pendingChanges = new Map();
       if (listing.value !== undefined) listing.value = withChanges(listing.value, changes);
-    }, togetherMs);
-  waiting.set(name, record);
+    }, debounceMs);
+  pendingChanges.set(name, record);
 }
 
 function withChanges(shown: Listing, changes: Changes): Listing {
@@ -166,28 +172,31 @@ function withChanges(shown: Listing, changes: Changes): Listing {
   const added = [...fresh.values()]
     .filter((entry) => entry !== undefined)
     .filter(({ name }) => shown.search === "" || known.has(name));
-  return { ...shown, entries: inOrder([...kept, ...added], byName) };
+  return { ...shown, entries: sortEntries([...kept, ...added], byName) };
 }
 
 /** The file as the list has it: itself, or the folder in which it lies. */
-function asPage(record: FileRecordJson, { folder: place, search: sought }: Listing): Parameters<typeof entriesOf>[0] {
-  const end = sought === "" ? record.name.indexOf("/", place.length) + 1 : 0;
+function asPage(
+  record: FileRecordJson,
+  { folder: prefix, search: searchText }: Listing,
+): Parameters<typeof entriesOf>[0] {
+  const end = searchText === "" ? record.name.indexOf("/", prefix.length) + 1 : 0;
   return end === 0 ? { records: [record], prefixes: [] } : { records: [], prefixes: [record.name.slice(0, end)] };
 }
 
 let isFollowed = false;
-let soon: ReturnType<typeof setTimeout> | undefined;
+let refreshTimer: ReturnType<typeof setTimeout> | undefined;
 
 /** Reads the list again as soon as it is due, while files are shown: call it when more has changed than is known. */
 export function refreshListing(): void {
   if (!isFollowed) return;
-  soon ??= setTimeout(
+  refreshTimer ??= setTimeout(
     () => {
-      soon = undefined;
-      if (reading === undefined) void readListing();
+      refreshTimer = undefined;
+      if (activeRead === undefined) void readListing();
       else refreshListing();
     },
-    Math.max(togetherMs, restUntilMs - performance.now()),
+    Math.max(debounceMs, nextRefreshMs - performance.now()),
   );
 }
 
@@ -195,8 +204,8 @@ export function refreshListing(): void {
 export function followListing(): () => void {
   isFollowed = true;
   const changed = new Set<string>();
-  let lookUp: ReturnType<typeof setTimeout> | undefined;
-  const ends = [
+  let lookupTimer: ReturnType<typeof setTimeout> | undefined;
+  const disposers = [
     effect(() => {
       // Read here, so that the list follows them.
       void [folder.value, client.value, search.value];
@@ -204,27 +213,27 @@ export function followListing(): () => void {
     }),
     onFileEvent(({ name }) => {
       changed.add(name);
-      lookUp ??= setTimeout(() => {
-        lookUp = undefined;
+      lookupTimer ??= setTimeout(() => {
+        lookupTimer = undefined;
         const names = [...changed];
         changed.clear();
         // Some are looked up by themselves, which is quicker to see; many are a new list.
         if (names.length > 8) refreshListing();
-        else for (const each of names) void refreshRecord(each);
+        else for (const changedName of names) void refreshRecord(changedName);
       }, 100);
     }),
   ];
   const timer = setInterval(() => {
-    if (!document.hidden && reading === undefined && performance.now() >= restUntilMs) void readListing();
-  }, lookEveryMs);
+    if (!document.hidden && activeRead === undefined && performance.now() >= nextRefreshMs) void readListing();
+  }, pollMs);
   return () => {
     isFollowed = false;
-    reading?.ending.abort();
-    stopSumming();
+    activeRead?.controller.abort();
+    cancelUsageRefresh();
     clearInterval(timer);
-    for (const pending of [lookUp, soon]) clearTimeout(pending);
-    soon = undefined;
-    for (const end of ends) end();
+    for (const pending of [lookupTimer, refreshTimer]) clearTimeout(pending);
+    refreshTimer = undefined;
+    for (const dispose of disposers) dispose();
   };
 }
 
@@ -232,5 +241,5 @@ async function refreshRecord(name: string): Promise<void> {
   const isShown = listing.value?.entries.some((entry) => entry.type === "file" && entry.name === name);
   if (isShown !== true) return;
   const record = await client.value?.stat(name).catch(() => undefined); // deleted meanwhile: the next look shows it
-  if (record !== undefined) noteChange(name, record);
+  if (record !== undefined) applyChange(name, record);
 }

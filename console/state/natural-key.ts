@@ -3,13 +3,13 @@
  * accents beside their letters. Comparing a hundred thousand names by the rules of a language would take seconds.
  */
 export function naturalKey(name: string): string {
-  const plain = isPlain.test(name) ? name : name.normalize("NFD").replaceAll(accents, "");
+  const plain = asciiOnly.test(name) ? name : name.normalize("NFD").replaceAll(accents, "");
   // A number stands where its first digit would; of two numbers the longer one is the greater.
   return plain
     .toLowerCase()
     .replaceAll(numbers, (_, digits: string) => `0${String.fromCharCode(digits.length)}${digits}`);
 }
 
-const isPlain = /^[\0-\x7f]*$/;
+const asciiOnly = /^[\0-\x7f]*$/;
 const accents = /[\u0300-\u036f]/g;
 const numbers = /0*(\d+)/g;

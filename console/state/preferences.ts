@@ -7,10 +7,12 @@ export type Language = (typeof languages)[number];
 export const themes = ["system", "light", "dark"] as const;
 export type Theme = (typeof themes)[number];
 
-export const language = signal<Language>(remembered("language", languages) ?? preferredLanguage());
-export const theme = signal<Theme>(remembered("theme", themes) ?? "system");
+export const language = signal<Language>(loadPreference("language", languages) ?? preferredLanguage());
+export const theme = signal<Theme>(loadPreference("theme", themes) ?? "system");
 /** For numbers and times: the browser's own variant of the chosen language, where it has one. */
-export const locale = computed(() => navigator.languages.find((each) => isOf(each, language.value)) ?? language.value);
+export const locale = computed(
+  () => navigator.languages.find((tag) => matchesLanguage(tag, language.value)) ?? language.value,
+);
 
 effect(() => {
   document.documentElement.lang = language.value;
@@ -21,16 +23,16 @@ effect(() => {
   localStorage.setItem("deposito.theme", theme.value);
 });
 
-function remembered<Choice extends string>(name: string, choices: readonly Choice[]): Choice | undefined {
+function loadPreference<Choice extends string>(name: string, choices: readonly Choice[]): Choice | undefined {
   const stored = localStorage.getItem(`deposito.${name}`);
   return choices.find((choice) => choice === stored);
 }
 
 function preferredLanguage(): Language {
-  const found = navigator.languages.flatMap((each) => languages.filter((own) => isOf(each, own)));
+  const found = navigator.languages.flatMap((tag) => languages.filter((supported) => matchesLanguage(tag, supported)));
   return found[0] ?? "en";
 }
 
-function isOf(tag: string, own: Language): boolean {
-  return tag === own || tag.startsWith(`${own}-`);
+function matchesLanguage(tag: string, supported: Language): boolean {
+  return tag === supported || tag.startsWith(`${supported}-`);
 }

@@ -12,21 +12,23 @@ effect(() => {
 });
 
 /** How much of what a folder has is public, by itself or by folders around and in it; undefined: nothing that is known. */
-export function publicPart(folder: string): "all" | "some" | undefined {
-  const known = publicFolders.value ?? [];
-  if (known.some((each) => folder.startsWith(each.folder) && each.files === "all")) return "all";
-  const meets = ({ folder: other }: PublicFolderJson) => folder.startsWith(other) || other.startsWith(folder);
-  return known.some((each) => meets(each) && (each.files !== "none" || each.list)) ? "some" : undefined;
+export function publicCoverage(folder: string): "all" | "some" | undefined {
+  const folders = publicFolders.value ?? [];
+  if (folders.some((publication) => folder.startsWith(publication.folder) && publication.files === "all")) return "all";
+  const overlaps = ({ folder: other }: PublicFolderJson) => folder.startsWith(other) || other.startsWith(folder);
+  return folders.some((publication) => overlaps(publication) && (publication.files !== "none" || publication.list))
+    ? "some"
+    : undefined;
 }
 
 export async function readPublicFolders(signal?: AbortSignal): Promise<void> {
-  const asked = client.peek();
-  const folders = await asked?.publicFolders({ signal });
-  if (client.peek() === asked) publicFolders.value = folders;
+  const api = client.peek();
+  const folders = await api?.publicFolders({ signal });
+  if (client.peek() === api) publicFolders.value = folders;
 }
 
-export async function publish(folder: string, terms: Publishing): Promise<void> {
-  await client.peek()?.publish(folder, terms);
+export async function publish(folder: string, settings: Publishing): Promise<void> {
+  await client.peek()?.publish(folder, settings);
   await readPublicFolders();
 }
 

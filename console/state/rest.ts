@@ -1,8 +1,8 @@
 /** What a page asks for again and again may be work for a node: that takes a twentieth of the time at most. */
-const restRatio = 20;
+const idleRatio = 20;
 
-/** When something is due again that began at `beganMs` and is done now. */
-export function restAfter(beganMs: number): number {
+/** When something is due again that began at `startMs` and is done now. */
+export function nextRefreshAt(startMs: number): number {
   const nowMs = performance.now();
-  return nowMs + restRatio * (nowMs - beganMs);
+  return nowMs + idleRatio * (nowMs - startMs);
 }

@@ -38,11 +38,11 @@ export function filesLink(name: string): string {
   return `#/files/${name.split("/").map(encodeURIComponent).join("/")}`;
 }
 
-export function go(link: string): void {
+export function navigate(link: string): void {
   location.hash = link;
 }
 
 /** The same without a step for the browser's way back, as while moving through a list. */
-export function replaceBy(link: string): void {
+export function replaceRoute(link: string): void {
   location.replace(link);
 }

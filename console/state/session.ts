@@ -26,11 +26,11 @@ export const endpoints = signal<readonly string[]>([location.origin]);
 /** For requests that a person waits for, and can repeat. */
 const retry = { limitMs: 3000 };
 /** For requests that are repeated anyway: each node is asked once. */
-const once = { limitMs: 1 };
+const noRetry = { limitMs: 1 };
 
 export const session = signal<Session>(JSON.parse(sessionStorage.getItem(storageKey) ?? "{}") as Session);
 /** Why the last session ended by itself. */
-export const hasEnded = signal(false);
+export const hasExpired = signal(false);
 
 effect(() => sessionStorage.setItem(storageKey, JSON.stringify(session.value)));
 
@@ -45,14 +45,14 @@ export const client = computed(() => {
 });
 
 /** The same client with more patience, for the bytes of files. */
-export const carrier = computed(() => newCarrier({}));
+export const transferClient = computed(() => newTransferClient({}));
 
 /** The same for one transfer, with a patience of its own; undefined where no client is signed in. */
-export function newCarrier(patience: RetryOptions): DepositoClient | undefined {
+export function newTransferClient(retryOptions: RetryOptions): DepositoClient | undefined {
   const credentials = session.value.client;
   return credentials === undefined
     ? undefined
-    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: patience });
+    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: retryOptions });
 }
 
 export const operator = computed(() => {
@@ -61,12 +61,12 @@ export const operator = computed(() => {
 });
 
 /** Asks for the state of the cluster, as the operator where there is one. */
-export const viewer = computed(() => {
+export const statusClient = computed(() => {
   const { adminToken, client: credentials } = session.value;
-  if (adminToken !== undefined) return new OperatorClient({ endpoints: endpoints.value, adminToken, retry: once });
+  if (adminToken !== undefined) return new OperatorClient({ endpoints: endpoints.value, adminToken, retry: noRetry });
   return credentials === undefined
     ? undefined
-    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: once });
+    : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry: noRetry });
 });
 
 export const account = signal<ClientAccount | undefined>(undefined);
@@ -74,14 +74,14 @@ export const account = signal<ClientAccount | undefined>(undefined);
 /** @throws {DepositoProblem} `unauthenticated` */
 export async function signInClient(credentials: ClientCredentials): Promise<void> {
   account.value = await new DepositoClient({ endpoints: endpoints.value, ...credentials, retry }).account();
-  hasEnded.value = false;
+  hasExpired.value = false;
   session.value = { ...session.value, client: credentials };
 }
 
 /** @throws {DepositoProblem} `unauthenticated` */
 export async function signInOperator(adminToken: string): Promise<void> {
   await new OperatorClient({ endpoints: endpoints.value, adminToken, retry }).cluster();
-  hasEnded.value = false;
+  hasExpired.value = false;
   session.value = { ...session.value, adminToken };
 }
 
@@ -91,18 +91,18 @@ export function signOut(): void {
 }
 
 export async function refreshAccount(): Promise<void> {
-  const asked = client.value;
-  const answer = await asked?.account();
-  if (client.value === asked) account.value = answer;
+  const api = client.value;
+  const result = await api?.account();
+  if (client.value === api) account.value = result;
 }
 
 /** Ends the session if its secret was replaced elsewhere. Call it only with an error of the present credentials. */
-export function endIfRefused(error: unknown): void {
-  if (!isRefused(error)) return;
-  hasEnded.value = true; // first: who sees the session end can tell why
+export function signOutIfUnauthenticated(error: unknown): void {
+  if (!isUnauthenticated(error)) return;
+  hasExpired.value = true; // first: who sees the session end can tell why
   signOut();
 }
 
-export function isRefused(error: unknown): boolean {
+export function isUnauthenticated(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "unauthenticated";
 }

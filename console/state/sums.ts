@@ -1,49 +1,49 @@
 import { effect, signal } from "@preact/signals";
 import type { DepositoClient } from "../../client/index.ts";
-import type { Sums } from "./entries.ts";
-import { restAfter } from "./rest.ts";
+import type { UsageByFolder } from "./entries.ts";
+import { nextRefreshAt } from "./rest.ts";
 import { owner } from "./session.ts";
 
 /** What the folders of the list have in them; they are known after the list. */
-export const sums = signal<Sums>(new Map());
+export const folderUsage = signal<UsageByFolder>(new Map());
 
-let summing: { readonly folder: string; readonly ending: AbortController } | undefined;
+let inFlight: { readonly folder: string; readonly controller: AbortController } | undefined;
 /** The folder whose sums are known, and when they are due again. */
-let last: { readonly folder: string; readonly restUntilMs: number } | undefined;
+let last: { readonly folder: string; readonly nextRefreshMs: number } | undefined;
 
 // The next client that signs in must not see this one's.
 effect(() => {
   void owner.value;
-  stopSumming();
+  cancelUsageRefresh();
   last = undefined;
-  sums.value = new Map();
+  folderUsage.value = new Map();
 });
 
-export function stopSumming(): void {
-  summing?.ending.abort();
-  summing = undefined;
+export function cancelUsageRefresh(): void {
+  inFlight?.controller.abort();
+  inFlight = undefined;
 }
 
 /** Adding up millions of files takes a node long: that is asked for by itself, and less often than a short list. */
-export async function refreshSums(folder: string, asked: DepositoClient): Promise<void> {
-  const isResting = last?.folder === folder && performance.now() < last.restUntilMs;
-  if (summing?.folder === folder || isResting) return;
-  stopSumming();
-  const own = { folder, ending: new AbortController() };
-  summing = own;
-  const beganMs = performance.now();
+export async function refreshFolderUsage(folder: string, api: DepositoClient): Promise<void> {
+  const isThrottled = last?.folder === folder && performance.now() < last.nextRefreshMs;
+  if (inFlight?.folder === folder || isThrottled) return;
+  cancelUsageRefresh();
+  const request = { folder, controller: new AbortController() };
+  inFlight = request;
+  const startMs = performance.now();
   try {
-    const { folders } = await asked.usage({ prefix: folder, delimiter: "/", signal: own.ending.signal });
-    if (summing !== own) return;
-    sums.value = new Map(
+    const { folders } = await api.usage({ prefix: folder, delimiter: "/", signal: request.controller.signal });
+    if (inFlight !== request) return;
+    folderUsage.value = new Map(
       folders.map(({ prefix, modifiedAt, ...sum }) => [prefix, { ...sum, changedMs: Date.parse(modifiedAt) }]),
     );
   } catch {
     // The list is as good without sums, and says what is wrong with a node.
   } finally {
-    if (summing === own) {
-      summing = undefined;
-      last = { folder, restUntilMs: restAfter(beganMs) };
+    if (inFlight === request) {
+      inFlight = undefined;
+      last = { folder, nextRefreshMs: nextRefreshAt(startMs) };
     }
   }
 }

@@ -1,14 +1,14 @@
 import { batch, computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../../client/index.ts";
-import { forget } from "./choice.ts";
+import { deselectNames } from "./choice.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
-import { noteChange, refreshListing } from "./listing.ts";
-import { carrier, endIfRefused, owner, refreshAccount } from "./session.ts";
+import { applyChange, refreshListing } from "./listing.ts";
+import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "./session.ts";
 
 /** What is to happen to each of several files. */
-export type Task =
-  /** `isKept`: for a while they can be had back. */
-  | { readonly type: "remove"; readonly isKept: boolean }
+export type BatchTask =
+  /** `canUndo`: for a while they can be had back. */
+  | { readonly type: "remove"; readonly canUndo: boolean }
   /** Gives files back that were removed, as they were then. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
@@ -23,117 +23,117 @@ export interface Target {
 }
 
 /** The progress of a task. */
-export interface Work {
-  readonly task: Task;
+export interface BatchProgress {
+  readonly task: BatchTask;
   readonly done: number;
   /** As many as were counted before. */
-  readonly all: number;
+  readonly total: number;
   /** Names of files that stay as they are: replaced after they had been chosen, or another one has the new name. */
   readonly refused: readonly string[];
   /** Why the rest was not tried. */
   readonly error: unknown;
   /** Undoes it, once it is over; undefined where that cannot be done. */
   readonly undo: (() => Promise<void>) | undefined;
-  readonly isOver: boolean;
+  readonly isFinished: boolean;
 }
 
 /** As with deposits. */
-const atOnce = 3;
+const concurrency = 3;
 /** A hundred thousand results are not shown one by one. */
-const tellEveryMs = 50;
+const reportIntervalMs = 50;
 
-export const work = signal<Work | undefined>(undefined);
-export const isWorking = computed(() => work.value?.isOver === false);
+export const batchProgress = signal<BatchProgress | undefined>(undefined);
+export const isBatchRunning = computed(() => batchProgress.value?.isFinished === false);
 
-let ending = new AbortController();
+let controller = new AbortController();
 
 effect(() => {
   void owner.value;
-  stopWork();
-  work.value = undefined;
+  stopBatch();
+  batchProgress.value = undefined;
 });
 
 /** Stops after what is under way; the other files stay. */
-export function stopWork(): void {
-  ending.abort();
+export function stopBatch(): void {
+  controller.abort();
 }
 
 /**
  * Does it with all files that were not replaced since they were shown, and with all that are in the folders now. It stops at an error that
  * the others would have too.
  */
-export async function doWork(chosen: readonly (Entry | Target)[], task: Task, all: number): Promise<void> {
-  const by = carrier.value;
-  const whose = owner.value;
-  if (by === undefined || isWorking.value) return;
-  const { signal: stopped } = (ending = new AbortController());
+export async function runBatch(selection: readonly (Entry | Target)[], task: BatchTask, total: number): Promise<void> {
+  const api = transferClient.value;
+  const initialOwner = owner.value;
+  if (api === undefined || isBatchRunning.value) return;
+  const { signal: stopped } = (controller = new AbortController());
   const done: Target[] = [];
   const refused: string[] = [];
   /** Under the names that they had. */
   const gone = new Set<string>();
   let error: unknown;
-  let toldMs = 0;
-  const tell = (isOver: boolean) => {
-    if (owner.value !== whose || (!isOver && performance.now() < toldMs + tellEveryMs)) return;
-    toldMs = performance.now();
-    const undo = isOver && done.length > 0 ? undoOf(task, done) : undefined;
-    const counts = { done: done.length, all: Math.max(all, done.length) };
-    work.value = { task, ...counts, refused: [...refused], error, undo, isOver };
+  let reportedMs = 0;
+  const report = (isFinished: boolean) => {
+    if (owner.value !== initialOwner || (!isFinished && performance.now() < reportedMs + reportIntervalMs)) return;
+    reportedMs = performance.now();
+    const undo = isFinished && done.length > 0 ? undoOf(task, done) : undefined;
+    const counts = { done: done.length, total: Math.max(total, done.length) };
+    batchProgress.value = { task, ...counts, refused: [...refused], error, undo, isFinished };
   };
-  tell(false);
+  report(false);
   try {
-    for await (const { name, target, problem } of resultsOf(by, task, targetsOf(chosen, by, stopped))) {
+    for await (const { name, target, problem } of executeTask(api, task, expandTargets(selection, api, stopped))) {
       if (problem === undefined) {
         done.push(target);
         gone.add(name);
-      } else if (isOfOne(problem)) refused.push(name);
+      } else if (isPerFileError(problem)) refused.push(name);
       else {
         error ??= problem;
-        stopWork();
+        stopBatch();
       }
-      tell(false);
+      report(false);
     }
   } catch (thrown) {
     error ??= thrown;
   }
   batch(() => {
     if (task.type === "remove" || task.type === "move") {
-      const folders = refused.length > 0 || stopped.aborted ? [] : chosen.filter(isFolder);
+      const folders = refused.length > 0 || stopped.aborted ? [] : selection.filter(isFolder);
       for (const { name } of folders) {
-        noteChange(name, undefined);
+        applyChange(name, undefined);
         gone.add(name);
       }
-      forget(gone); // what comes back later was not chosen again
+      deselectNames(gone); // what comes back later was not chosen again
     }
-    tell(true);
+    report(true);
   });
-  if (carrier.value === by) endIfRefused(error);
+  if (transferClient.value === api) signOutIfUnauthenticated(error);
   refreshListing();
   void refreshAccount().catch(() => undefined); // the header shows whether the node answers
 }
 
-function isFolder(each: Entry | Target): each is FolderEntry {
-  return "type" in each && each.type === "folder";
+function isFolder(item: Entry | Target): item is FolderEntry {
+  return "type" in item && item.type === "folder";
 }
 
-function undoOf(task: Task, done: readonly Target[]): Work["undo"] {
-  if (task.type === "remove" && task.isKept) return () => doWork(done, { type: "restore" }, done.length);
+function undoOf(task: BatchTask, done: readonly Target[]): BatchProgress["undo"] {
+  if (task.type === "remove" && task.canUndo) return () => runBatch(done, { type: "restore" }, done.length);
   if (task.type !== "move") return undefined;
-  return () => doWork(done, { type: "move", from: task.to, to: task.from }, done.length);
+  return () => runBatch(done, { type: "move", from: task.to, to: task.from }, done.length);
 }
 
 /** Ends where it is stopped: what was taken from it before is still carried out. */
-async function* targetsOf(
-  chosen: readonly (Entry | Target)[],
-  by: DepositoClient,
+async function* expandTargets(
+  selection: readonly (Entry | Target)[],
+  api: DepositoClient,
   stopped: AbortSignal,
 ): AsyncGenerator<Target> {
-  for (const each of chosen)
-    if (!("type" in each) || each.type === "file") {
+  for (const item of selection)
+    if (!("type" in item) || item.type === "file") {
       if (stopped.aborted) return;
-      yield each;
+      yield item;
     } else
-      for await (const record of by.list({ prefix: each.name })) {
+      for await (const record of api.list({ prefix: item.name })) {
         if (stopped.aborted) return;
         yield record;
       }
@@ -147,29 +147,33 @@ interface Result {
 }
 
 /** Carries it out, and shows at once what has changed. */
-async function* resultsOf(by: DepositoClient, task: Task, targets: AsyncGenerator<Target>): AsyncGenerator<Result> {
-  const asked: Target[] = [];
+async function* executeTask(
+  api: DepositoClient,
+  task: BatchTask,
+  targets: AsyncGenerator<Target>,
+): AsyncGenerator<Result> {
+  const submitted: Target[] = [];
   const changes = async function* () {
     for await (const target of targets) {
-      asked.push(target);
+      submitted.push(target);
       yield { name: target.name, ifMatch: target.etag, change: changeOf(task, target.name), version: target.version };
     }
   };
   const results =
     task.type === "remove"
-      ? by.removeMany(changes())
+      ? api.removeMany(changes())
       : task.type === "restore"
-        ? inTurn(changes(), (file) => restore(by, file))
-        : by.editMany(changes());
+        ? mapInOrder(changes(), (file) => restore(api, file))
+        : api.editMany(changes());
   // They come in the order in which they were asked for.
   let count = 0;
   for await (const result of results) {
-    const target = asked[count++] as Target;
+    const target = submitted[count++] as Target;
     const problem = "error" in result ? result.error : undefined;
     const isGone = problem instanceof DepositoProblem && problem.slug === "file-not-found";
     const record = "etag" in result ? result : undefined;
-    if (isGone || (problem === undefined && record?.name !== target.name)) noteChange(target.name, undefined);
-    if (record !== undefined) noteChange(record.name, record);
+    if (isGone || (problem === undefined && record?.name !== target.name)) applyChange(target.name, undefined);
+    if (record !== undefined) applyChange(record.name, record);
     yield {
       name: target.name,
       target: record ?? target,
@@ -180,20 +184,21 @@ async function* resultsOf(by: DepositoClient, task: Task, targets: AsyncGenerato
 
 /** An edit gives a record another `version` than the one that its history knows it by; then its bytes identify it. */
 async function restore(
-  by: DepositoClient,
+  api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
 ): Promise<FileRecordJson> {
   try {
-    return await by.versions.revert(name, version);
+    return await api.versions.revert(name, version);
   } catch (error) {
     if (!(error instanceof DepositoProblem) || error.slug !== "file-not-found") throw error;
-    for await (const each of by.versions.history(name))
-      if (each.version < version && `"${each.sha256}"` === ifMatch) return await by.versions.revert(name, each.version);
+    for await (const item of api.versions.history(name))
+      if (item.version < version && `"${item.sha256}"` === ifMatch)
+        return await api.versions.revert(name, item.version);
     throw error;
   }
 }
 
-function changeOf(task: Task, name: string) {
+function changeOf(task: BatchTask, name: string) {
   if (task.type === "keep") return { replicas: task.replicas };
   return task.type === "move" ? { name: task.to + name.slice(task.from.length), overwrite: false } : {};
 }
@@ -204,19 +209,19 @@ interface Failed {
 }
 
 /** The results in the order of the files, some of which are under way at a time. */
-async function* inTurn<File extends { readonly name: string }, Done>(
+async function* mapInOrder<File extends { readonly name: string }, Done>(
   files: AsyncIterable<File>,
-  act: (file: File) => Promise<Done>,
+  action: (file: File) => Promise<Done>,
 ): AsyncGenerator<Done | Failed> {
-  const underWay: Promise<Done | Failed>[] = [];
+  const inFlight: Promise<Done | Failed>[] = [];
   for await (const file of files) {
-    underWay.push(act(file).catch((error: Error) => ({ name: file.name, error })));
-    if (underWay.length === atOnce) yield await (underWay.shift() as (typeof underWay)[0]);
+    inFlight.push(action(file).catch((error: Error) => ({ name: file.name, error })));
+    if (inFlight.length === concurrency) yield await (inFlight.shift() as (typeof inFlight)[0]);
   }
-  for (const each of underWay) yield await each;
+  for (const item of inFlight) yield await item;
 }
 
 /** Whether it says nothing of the others. */
-function isOfOne(problem: Error): boolean {
+function isPerFileError(problem: Error): boolean {
   return problem instanceof DepositoProblem && ["precondition-failed", "file-not-found"].includes(problem.slug);
 }

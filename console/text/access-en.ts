@@ -9,10 +9,10 @@ export const accessEn = {
     unreachable: (files: number) =>
       `${files === 1 ? "1 file" : `${count(files)} files`} would be out of reach, and lost if none of these nodes came back.`,
     atRisk: (files: number) => `${files === 1 ? "1 file" : `${count(files)} files`} would have one replica left.`,
-    nothing: "Every file could be read, and none would be at risk.",
+    noImpact: "Every file could be read, and none would be at risk.",
     folder: "Folder",
-    outOfReach: "Out of reach",
-    risky: "At risk",
+    unreachableColumn: "Out of reach",
+    atRiskColumn: "At risk",
   },
 
   title: "Keys",
@@ -27,22 +27,22 @@ export const accessEn = {
     write: "read, change and delete",
   },
   folder: "Folder",
-  everywhere: "all files",
-  ends: "Ends",
+  allFiles: "all files",
+  expires: "Ends",
   never: "never",
   lastUsed: "Last used",
   unused: "not yet",
 
-  make: "New key",
-  makeDetail: "Its secret is shown once, after this.",
+  create: "New key",
+  createDetail: "Its secret is shown once, after this.",
   label: "Your name for it",
   folderHelp: "Such as photos/. Leave it empty for all files.",
-  terms: { "": "Never", 1: "In a day", 7: "In a week", 30: "In 30 days", 365: "In a year" },
-  made: "The new key",
-  madeHelp: "This is the only time that the secret is shown.",
+  expiryOptions: { "": "Never", 1: "In a day", 7: "In a week", 30: "In 30 days", 365: "In a year" },
+  created: "The new key",
+  createdHelp: "This is the only time that the secret is shown.",
   keyId: "Id, or access key",
   secret: "Secret",
-  kept: "I have kept it",
+  secretSaved: "I have kept it",
 
   remove: "Remove",
   removeKey: (name: string) => `Remove the key ${name}?`,
@@ -59,6 +59,6 @@ export const accessEn = {
   removeClient: (name: string) => `Remove the client ${name}?`,
   removeClientDetail: (files: number, size: number) =>
     `${files === 1 ? "Its file" : `All its ${count(files)} files`}, ${bytes(size)}, and its keys are removed for good.`,
-  removing: (left: number) => `${count(left)} files are left`,
+  removing: (remaining: number) => `${count(remaining)} files are left`,
 };
 export type AccessText = typeof accessEn;

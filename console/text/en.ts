@@ -1,4 +1,4 @@
-import { stateWords } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/state-words.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { filesEn } from "./files-en.ts";
@@ -6,7 +6,7 @@ import { filesEn } from "./files-en.ts";
 /** Every word of the page, in English. A text that depends on something is a function of it. */
 export const en = {
   name: "English",
-  ...stateWords.en,
+  ...stateLabels.en,
   appTitle: "deposito",
   skipToContent: "Skip to the content",
   close: "Close",
@@ -15,17 +15,17 @@ export const en = {
   copied: "Copied",
   loading: "Loading",
   requestId: "Request",
-  whatToDo: "What this means",
+  helpLink: "What this means",
 
   nav: { label: "Views", cluster: "Cluster", files: "Files", access: "Access", api: "API" },
   access: accessEn,
-  contact: {
+  connection: {
     connecting: "Connecting",
     live: (node: string) => `Live from ${node}`,
-    silent: "No answer",
+    noResponse: "No answer",
     refused: "Not ready",
     lost: "This node does not answer.",
-    asItWas: "What you see is how things were.",
+    staleData: "What you see is how things were.",
     others: "The same console is on",
   },
   preferences: {
@@ -49,7 +49,7 @@ export const en = {
     registered: "You are a client now",
     registeredHelp:
       "This is the only time that the secret is shown. Without it the files cannot be reached, so keep it somewhere safe.",
-    kept: "I have kept it, go on",
+    secretSaved: "I have kept it, go on",
     label: "Your name for it",
     labelHelp: "Optional. Shown to you only.",
     wrongClient: "There is no such client, or its secret is another one.",
@@ -62,18 +62,18 @@ export const en = {
     operator: "Operator",
     files: (files: number, size: number) => `${count(files)} ${files === 1 ? "file" : "files"}, ${bytes(size)}`,
     signOut: "Sign out",
-    leaveTitle: "Sign out before all files are deposited?",
-    leaveDetail: "Those that are not there yet will not be deposited.",
+    signOutTitle: "Sign out before all files are deposited?",
+    signOutDetail: "Those that are not there yet will not be deposited.",
     addClient: "Sign in as a client, too",
     addOperator: "Sign in as an operator, too",
-    ended: "You were signed out: the credentials are not valid any more.",
+    expired: "You were signed out: the credentials are not valid any more.",
   },
 
   health: {
     empty: "Nothing is deposited yet.",
-    whole: (files: number) =>
+    fullyReplicated: (files: number) =>
       files === 1 ? "The one file has all its replicas." : `All ${count(files)} files have all their replicas.`,
-    making: (replicas: number) =>
+    replicating: (replicas: number) =>
       replicas === 1 ? "One replica is being made." : `${count(replicas)} replicas are being made.`,
     short: (files: number) =>
       files === 1 ? "One file is short of replicas." : `${count(files)} files are short of replicas.`,
@@ -87,14 +87,14 @@ export const en = {
     noLeader: "No node leads: files can be neither deposited nor read.",
     noLeaderDetail: "It takes a majority of the voters. Start the nodes that are down.",
     leads: (node: string, term: number) => `${node} leads in term ${count(term)}`,
-    nodesUp: (up: number, all: number) => `${count(up)} of ${count(all)} nodes up`,
-    heldBack: (nodes: string) => `Being upgraded: ${nodes} cannot follow the newer rules yet`,
+    nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes up`,
+    upgradePending: (nodes: string) => `Being upgraded: ${nodes} cannot follow the newer rules yet`,
     counting: "Still counting the files of a node that went or came",
     unplaced: (replicas: number) => `${count(replicas)} replicas have no node to be on`,
   },
   unsafe: {
     title: "Files that are not safe",
-    heldUp: (node: string) => `${node} keeps what no other node can take`,
+    drainBlocked: (node: string) => `${node} keeps what no other node can take`,
     file: "File",
     state: "How it is",
     size: "Size",
@@ -117,7 +117,7 @@ export const en = {
     roles: { voter: "voter", storage: "storage" },
     learner: "catching up",
     zone: (zone: string) => `zone ${zone}`,
-    here: "this node",
+    thisNode: "this node",
     disk: "Disk",
     node: "Node",
     condition: "Condition",
@@ -125,7 +125,7 @@ export const en = {
     free: (free: string) => `${free} free`,
     full: "takes no new replicas",
     replicas: "Replicas",
-    toMake: (replicas: number) => `${count(replicas)} to make`,
+    toCreate: (replicas: number) => `${count(replicas)} to make`,
     toDelete: (replicas: number) => `${count(replicas)} to delete`,
     behind: "Behind the leader",
     entries: (entries: number) => (entries === 1 ? "1 entry" : `${count(entries)} entries`),
@@ -136,15 +136,15 @@ export const en = {
     verified: "Verified",
     since: (when: string) => `oldest check ${when}`,
     lastSeen: (when: string) => `last seen ${when}`,
-    silent: "It has told nothing yet.",
-    act: (node: string) => `Change ${node}`,
+    noStatus: "It has told nothing yet.",
+    actionsLabel: (node: string) => `Change ${node}`,
     lead: "Let it lead",
     drain: "Drain",
     keep: "Stop draining",
     remove: "Remove",
     add: "Add a node",
   },
-  operate: {
+  nodeActions: {
     lead: (node: string) => `Let ${node} lead?`,
     leadDetail: "Leadership is handed over in some milliseconds. Requests go on.",
     drain: (node: string) => `Drain ${node}?`,
@@ -168,7 +168,7 @@ export const en = {
     deposits: "Deposits",
     retrievals: "Retrievals",
     perSecond: (rate: string) => `${rate} a second`,
-    most: (rate: string) => `${rate} at most`,
+    peak: (rate: string) => `${rate} at most`,
     median: (time: string) => `half within ${time}`,
     p99: (time: string) => `99 % within ${time}`,
     idle: "no requests",
@@ -187,7 +187,7 @@ export const en = {
     removed: (node: string) => `${node} left the cluster`,
     missing: (replicas: number) =>
       replicas === 1 ? "1 replica is to be made" : `${count(replicas)} replicas are to be made`,
-    whole: "Every replica is there again",
+    fullyReplicated: "Every replica is there again",
     stillShort: (files: number) =>
       files === 1
         ? "No more can be made now; 1 file is still short"
@@ -199,16 +199,16 @@ export const en = {
     disconnected: "The connection broke",
   },
   ...filesEn,
-  keys: {
+  shortcuts: {
     title: "Keys",
     views: "Cluster, files",
     deposit: "Deposit files",
     move: "Move through the list",
     open: "Open",
     space: "Space",
-    choose: "Choose a file",
+    select: "Choose a file",
     range: "Choose all up to another",
-    all: "Choose all",
+    selectAll: "Choose all",
     delete: "Delete what is chosen",
     close: "Close what is open, then clear the choice",
     help: "These keys",

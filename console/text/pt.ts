@@ -1,4 +1,4 @@
-import { stateWords } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/state-words.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import type { Text } from "./en.ts";
@@ -7,7 +7,7 @@ import { filesPt } from "./files-pt.ts";
 /** Every word of the page, in Portuguese. */
 export const pt: Text = {
   name: "Português",
-  ...stateWords.pt,
+  ...stateLabels.pt,
   appTitle: "deposito",
   skipToContent: "Ir para o conteúdo",
   close: "Fechar",
@@ -16,17 +16,17 @@ export const pt: Text = {
   copied: "Copiado",
   loading: "Carregando",
   requestId: "Pedido",
-  whatToDo: "O que isto significa",
+  helpLink: "O que isto significa",
 
   nav: { label: "Vistas", cluster: "Cluster", files: "Arquivos", access: "Acesso", api: "API" },
   access: accessPt,
-  contact: {
+  connection: {
     connecting: "Conectando",
     live: (node) => `Ao vivo de ${node}`,
-    silent: "Sem resposta",
+    noResponse: "Sem resposta",
     refused: "Não está pronto",
     lost: "Este nó não responde.",
-    asItWas: "O que você vê é como tudo estava.",
+    staleData: "O que você vê é como tudo estava.",
     others: "O mesmo console está em",
   },
   preferences: {
@@ -50,7 +50,7 @@ export const pt: Text = {
     registered: "Agora você é um cliente",
     registeredHelp:
       "Esta é a única vez que o segredo aparece. Sem ele ninguém alcança os arquivos; guarde-o em lugar seguro.",
-    kept: "Já guardei, continuar",
+    secretSaved: "Já guardei, continuar",
     label: "Um nome seu para ele",
     labelHelp: "Opcional. Só você o vê.",
     wrongClient: "Não há tal cliente, ou o segredo dele é outro.",
@@ -63,20 +63,20 @@ export const pt: Text = {
     operator: "Operador",
     files: (files, size) => `${count(files)} ${files === 1 ? "arquivo" : "arquivos"}, ${bytes(size)}`,
     signOut: "Sair",
-    leaveTitle: "Sair antes de todos os arquivos serem depositados?",
-    leaveDetail: "Os que ainda não estão lá não serão depositados.",
+    signOutTitle: "Sair antes de todos os arquivos serem depositados?",
+    signOutDetail: "Os que ainda não estão lá não serão depositados.",
     addClient: "Entrar também como cliente",
     addOperator: "Entrar também como operador",
-    ended: "A sessão terminou: as credenciais não valem mais.",
+    expired: "A sessão terminou: as credenciais não valem mais.",
   },
 
   health: {
     empty: "Nada foi depositado ainda.",
-    whole: (files) =>
+    fullyReplicated: (files) =>
       files === 1
         ? "O único arquivo tem todas as suas réplicas."
         : `Todos os ${count(files)} arquivos têm todas as suas réplicas.`,
-    making: (replicas) =>
+    replicating: (replicas) =>
       replicas === 1 ? "Uma réplica está sendo feita." : `${count(replicas)} réplicas estão sendo feitas.`,
     short: (files) => (files === 1 ? "Faltam réplicas a um arquivo." : `Faltam réplicas a ${count(files)} arquivos.`),
     atRisk: (files) =>
@@ -94,13 +94,13 @@ export const pt: Text = {
     noLeaderDetail: "É preciso a maioria dos votantes. Inicie os nós que estão parados.",
     leads: (node, term) => `${node} lidera no mandato ${count(term)}`,
     nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar`,
-    heldBack: (nodes) => `Em atualização: ${nodes} ainda não pode seguir as regras mais novas`,
+    upgradePending: (nodes) => `Em atualização: ${nodes} ainda não pode seguir as regras mais novas`,
     counting: "Ainda contando os arquivos de um nó que saiu ou voltou",
     unplaced: (replicas) => `${count(replicas)} réplicas não têm nó onde ficar`,
   },
   unsafe: {
     title: "Arquivos que não estão seguros",
-    heldUp: (node) => `${node} guarda o que nenhum outro nó pode receber`,
+    drainBlocked: (node) => `${node} guarda o que nenhum outro nó pode receber`,
     file: "Arquivo",
     state: "Como está",
     size: "Tamanho",
@@ -123,7 +123,7 @@ export const pt: Text = {
     roles: { voter: "votante", storage: "armazenamento" },
     learner: "alcançando os outros",
     zone: (zone) => `zona ${zone}`,
-    here: "este nó",
+    thisNode: "este nó",
     disk: "Disco",
     node: "Nó",
     condition: "Estado",
@@ -131,7 +131,7 @@ export const pt: Text = {
     free: (free) => `${free} livres`,
     full: "não recebe novas réplicas",
     replicas: "Réplicas",
-    toMake: (replicas) => `${count(replicas)} a fazer`,
+    toCreate: (replicas) => `${count(replicas)} a fazer`,
     toDelete: (replicas) => `${count(replicas)} a apagar`,
     behind: "Atrás do líder",
     entries: (entries) => (entries === 1 ? "1 entrada" : `${count(entries)} entradas`),
@@ -142,15 +142,15 @@ export const pt: Text = {
     verified: "Verificado",
     since: (when) => `a mais antiga ${when}`,
     lastSeen: (when) => `visto por último ${when}`,
-    silent: "Ainda não disse nada.",
-    act: (node) => `Mudar ${node}`,
+    noStatus: "Ainda não disse nada.",
+    actionsLabel: (node) => `Mudar ${node}`,
     lead: "Deixar liderar",
     drain: "Esvaziar",
     keep: "Parar de esvaziar",
     remove: "Remover",
     add: "Adicionar um nó",
   },
-  operate: {
+  nodeActions: {
     lead: (node) => `Deixar ${node} liderar?`,
     leadDetail: "A liderança passa em alguns milissegundos. Os pedidos continuam.",
     drain: (node) => `Esvaziar ${node}?`,
@@ -174,7 +174,7 @@ export const pt: Text = {
     deposits: "Depósitos",
     retrievals: "Recuperações",
     perSecond: (rate) => `${rate} por segundo`,
-    most: (rate) => `${rate} no máximo`,
+    peak: (rate) => `${rate} no máximo`,
     median: (time) => `metade em até ${time}`,
     p99: (time) => `99 % em até ${time}`,
     idle: "nenhum pedido",
@@ -192,7 +192,7 @@ export const pt: Text = {
     leaving: (node) => `${node} está saindo`,
     removed: (node) => `${node} deixou o cluster`,
     missing: (replicas) => (replicas === 1 ? "1 réplica a fazer" : `${count(replicas)} réplicas a fazer`),
-    whole: "Todas as réplicas estão de volta",
+    fullyReplicated: "Todas as réplicas estão de volta",
     stillShort: (files) =>
       files === 1
         ? "Não dá para fazer mais agora; falta a 1 arquivo"
@@ -204,16 +204,16 @@ export const pt: Text = {
     disconnected: "A conexão caiu",
   },
   ...filesPt,
-  keys: {
+  shortcuts: {
     title: "Teclas",
     views: "Cluster, arquivos",
     deposit: "Depositar arquivos",
     move: "Andar pela lista",
     open: "Abrir",
     space: "Espaço",
-    choose: "Escolher um arquivo",
+    select: "Escolher um arquivo",
     range: "Escolher todos até outro",
-    all: "Escolher todos",
+    selectAll: "Escolher todos",
     delete: "Apagar os escolhidos",
     close: "Fechar o que está aberto, depois limpar a escolha",
     help: "Estas teclas",

@@ -25,12 +25,12 @@ import {
   term,
 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { parsed } from "../base/parsed.ts";
+import { idSchema } from "../base/parsed.ts";
 import type { CatalogTotals } from "../catalog/types.ts";
 import type { LogPosition } from "../raft/types.ts";
 
 export const magic: Buffer = Buffer.from("deposito backup 1\n", "latin1");
-export const frameHeadBytes = 5;
+export const frameHeaderBytes = 5;
 export const checksumBytes = 4;
 /** Far more than any frame has; a reader refuses more before it allocates memory. */
 export const maxPayloadBytes = 64 << 20;
@@ -66,8 +66,8 @@ export function backupId({
   applied,
   digest,
 }: Pick<BackupHeader, "clusterId" | "applied" | "digest">): BackupId {
-  const facts = JSON.stringify([clusterId, applied.index, applied.term, digest]);
-  return createHash("sha256").update(facts).digest("hex").slice(0, 32) as BackupId;
+  const identity = JSON.stringify([clusterId, applied.index, applied.term, digest]);
+  return createHash("sha256").update(identity).digest("hex").slice(0, 32) as BackupId;
 }
 
 /** The header, or undefined when the payload is anything else. */
@@ -76,12 +76,12 @@ export function parseHeader(payload: Buffer): BackupHeader | undefined {
 }
 
 /** How many rows there were, or undefined when the payload is anything else. */
-export function parseEnd(payload: Buffer): number | undefined {
-  return endSchema.safeParse(parseJson(payload)).data?.rows;
+export function parseTrailer(payload: Buffer): number | undefined {
+  return trailerSchema.safeParse(parseJson(payload)).data?.rows;
 }
 
-export function damagedBackup(what: string): DepositoError {
-  return new DepositoError("backup-damaged", `the backup is damaged: ${what}; use another one`);
+export function damagedBackupError(reason: string): DepositoError {
+  return new DepositoError("backup-damaged", `the backup is damaged: ${reason}; use another one`);
 }
 
 function parseJson(payload: Buffer): unknown {
@@ -93,14 +93,14 @@ function parseJson(payload: Buffer): unknown {
   }
 }
 
-const whole = z.int().min(0);
+const nonNegativeInt = z.int().min(0);
 const headerSchema: z.ZodType<BackupHeader> = z.strictObject({
-  clusterId: parsed(parseClusterId),
+  clusterId: idSchema(parseClusterId),
   clusterName: z.string(),
-  applied: z.strictObject({ index: whole.transform(logIndex), term: whole.transform(term) }),
+  applied: z.strictObject({ index: nonNegativeInt.transform(logIndex), term: nonNegativeInt.transform(term) }),
   digest: z.string(),
-  members: z.array(parsed(parseNodeId)),
-  totals: z.strictObject({ files: whole, bytes: whole }),
+  members: z.array(idSchema(parseNodeId)),
+  totals: z.strictObject({ files: nonNegativeInt, bytes: nonNegativeInt }),
   madeAt: z.string(),
 });
-const endSchema = z.strictObject({ rows: whole });
+const trailerSchema = z.strictObject({ rows: nonNegativeInt });

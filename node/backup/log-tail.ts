@@ -2,7 +2,7 @@ import { logIndex } from "../base/ids.ts";
 import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply.ts";
 import { CommandIndex } from "../catalog/journal/command-index.ts";
 import { commandRing } from "../catalog/journal/ring.ts";
-import { everyCommandSlot, keyAfter, keyText } from "../catalog/keys.ts";
+import { commandJournalRange, keyAfter, keyText } from "../catalog/keys.ts";
 import type { CatalogReader, Write } from "../catalog/types.ts";
 import type { Entry } from "../raft/types.ts";
 import type { LogStore } from "../storage/types.ts";
@@ -21,19 +21,22 @@ const readBytes = 1 << 20;
  * It has every acknowledged change that reached this node, and maybe changes whose clients got no answer.
  */
 export async function withLogTail(catalog: CatalogReader, log: LogStore): Promise<CatalogReader> {
-  const changed = new ChangedCatalog(catalog, await catalog.range({ ...everyCommandSlot, limit: commandRing.slots }));
+  const overlay = new CatalogOverlay(
+    catalog,
+    await catalog.range({ ...commandJournalRange, limit: commandRing.slots }),
+  );
   let meta: CatalogMeta = readMeta(catalog);
   for (;;) {
     const entries: readonly Entry[] = await log.read(logIndex(meta.applied.index + 1), readBytes);
-    if (entries.length === 0) return changed;
-    const applied = applyEntries(changed, meta, entries);
-    changed.write(applied.writes);
+    if (entries.length === 0) return overlay;
+    const applied = applyEntries(overlay, meta, entries);
+    overlay.write(applied.writes);
     meta = applied.meta;
   }
 }
 
 /** A catalog with further changes in memory: those that the log has and the catalog lacks. */
-class ChangedCatalog implements CatalogReader {
+class CatalogOverlay implements CatalogReader {
   readonly commands = new CommandIndex();
   readonly #catalog: CatalogReader;
   readonly #changes = new Map<string, Write>();
@@ -41,13 +44,13 @@ class ChangedCatalog implements CatalogReader {
 
   constructor(catalog: CatalogReader, commands: readonly Row[]) {
     this.#catalog = catalog;
-    for (const { key, value } of commands) this.commands.written(key, value);
+    for (const { key, value } of commands) this.commands.onWrite(key, value);
   }
 
   write(writes: readonly Write[]): void {
     for (const write of writes) {
       this.#changes.set(keyText(write.key), write);
-      this.commands.written(write.key, write.value);
+      this.commands.onWrite(write.key, write.value);
     }
     this.#sorted = undefined;
   }
@@ -59,13 +62,13 @@ class ChangedCatalog implements CatalogReader {
 
   async range({ from, before, limit }: Parameters<CatalogReader["range"]>[0]) {
     const rows: Row[] = [];
-    for (let at = from; ; ) {
-      const below = await this.#catalog.range({ from: at, before, limit });
-      const last = below.length < limit ? undefined : below.at(-1);
+    for (let cursor = from; ; ) {
+      const baseRows = await this.#catalog.range({ from: cursor, before, limit });
+      const last = baseRows.length < limit ? undefined : baseRows.at(-1);
       const end = last === undefined ? before : keyAfter(last.key);
-      for (const row of merged(below, this.#changesIn(at, end))) rows.push(row);
+      for (const row of mergeRows(baseRows, this.#changesIn(cursor, end))) rows.push(row);
       if (rows.length >= limit || last === undefined) return rows.slice(0, limit);
-      at = end;
+      cursor = end;
     }
   }
 
@@ -87,7 +90,7 @@ function lowerBound(sorted: readonly Write[], key: Uint8Array): number {
 }
 
 /** The rows after the changes, both in key order and of the same range. */
-function merged(rows: readonly Row[], changes: readonly Write[]): readonly Row[] {
+function mergeRows(rows: readonly Row[], changes: readonly Write[]): readonly Row[] {
   if (changes.length === 0) return rows;
   const byKey = new Map(rows.map((row) => [keyText(row.key), row]));
   for (const { key, value } of changes) {

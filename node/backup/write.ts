@@ -1,11 +1,11 @@
 import { crc32 } from "node:zlib";
 import { digestHex } from "../catalog/digest.ts";
-import { everyRow, keyAfter } from "../catalog/keys.ts";
+import { allRowsRange, keyAfter } from "../catalog/keys.ts";
 import { readMeta } from "../catalog/meta.ts";
 import { readMembers } from "../catalog/tables.ts";
-import { presentFiles } from "../catalog/totals.ts";
+import { currentFileTotals } from "../catalog/totals.ts";
 import type { CatalogReader } from "../catalog/types.ts";
-import { type BackupHeader, type FrameKind, frameHeadBytes, kindCode, magic } from "./format.ts";
+import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
 
 interface Row {
   readonly key: Uint8Array;
@@ -16,14 +16,14 @@ const framePayloadBytes = 1 << 20;
 const pageRows = 256;
 
 /** The backup of a catalog that does not change meanwhile, in pieces of about 1 MiB. `madeAt` is for people. */
-export async function* writeBackup(view: CatalogReader, madeAt: Date): AsyncGenerator<Buffer, void, void> {
-  const frame = framer();
+export async function* writeBackup(view: CatalogReader, createdAt: Date): AsyncGenerator<Buffer, void, void> {
+  const frame = createFrameEncoder();
   yield magic;
-  yield frame("header", Buffer.from(JSON.stringify(headerOf(view, madeAt))));
+  yield frame("header", Buffer.from(JSON.stringify(headerOf(view, createdAt))));
   let rows = 0;
-  for await (const some of rowsOf(view)) {
-    rows += some.length;
-    yield frame("rows", encodeRows(some));
+  for await (const batch of readRowBatches(view)) {
+    rows += batch.length;
+    yield frame("rows", encodeRows(batch));
   }
   yield frame("end", Buffer.from(JSON.stringify({ rows })));
 }
@@ -36,16 +36,16 @@ function headerOf(view: CatalogReader, madeAt: Date): BackupHeader {
     applied: { index: applied.index, term: applied.term },
     digest: digestHex(digest),
     members: readMembers(view).map(({ id }) => id),
-    totals: presentFiles(totals),
+    totals: currentFileTotals(totals),
     madeAt: madeAt.toISOString(),
   };
 }
 
 /** Frames the payloads of one backup, one after the other. */
-function framer(): (kind: FrameKind, payload: Buffer) => Buffer {
+function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
   let checksum = crc32(magic);
   return (kind, payload) => {
-    const head = Buffer.alloc(frameHeadBytes);
+    const head = Buffer.alloc(frameHeaderBytes);
     head.writeUInt8(kindCode(kind), 0);
     head.writeUInt32BE(payload.length, 1);
     checksum = crc32(payload, crc32(head, checksum));
@@ -57,11 +57,11 @@ function framer(): (kind: FrameKind, payload: Buffer) => Buffer {
 }
 
 /** Every row in key order, about 1 MiB at a time. */
-async function* rowsOf(view: CatalogReader): AsyncGenerator<readonly Row[], void, void> {
+async function* readRowBatches(view: CatalogReader): AsyncGenerator<readonly Row[], void, void> {
   let rows: Row[] = [];
   let sizeBytes = 0;
-  for (let from = everyRow.from; ; ) {
-    const page = await view.range({ from, before: everyRow.before, limit: pageRows });
+  for (let from = allRowsRange.from; ; ) {
+    const page = await view.range({ from, before: allRowsRange.before, limit: pageRows });
     for (const row of page) {
       rows.push(row);
       sizeBytes += row.key.length + row.value.length;

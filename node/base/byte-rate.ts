@@ -4,12 +4,12 @@ import type { Clock } from "./clock.ts";
  * Limits work to so many bytes a second. Each piece may begin as soon as those before it are paid for, whatever its own
  * size: so one larger than a second's worth gets its turn too, and the rate holds over any longer time.
  */
-export class ByteRate {
+export class ByteThrottle {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   /** When all that was taken so far is paid for, on the monotonic clock. */
   #paidUntilMs = 0;
-  readonly #waiting = new Set<() => void>();
+  readonly #waiters = new Set<() => void>();
   #isClosed = false;
 
   constructor(clock: Clock, maxMiBPerSecond: number) {
@@ -28,7 +28,7 @@ export class ByteRate {
   }
 
   /** Waits until `bytes` may be moved; false when this was closed meanwhile. */
-  async take(bytes: number): Promise<boolean> {
+  async acquire(bytes: number): Promise<boolean> {
     const { debtMs } = this;
     this.charge(bytes);
     if (debtMs > 0 && !this.#isClosed) await this.#wait(debtMs);
@@ -37,18 +37,18 @@ export class ByteRate {
 
   close(): void {
     this.#isClosed = true;
-    for (const end of this.#waiting) end();
+    for (const wake of this.#waiters) wake();
   }
 
   #wait(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const end = () => {
+      const wake = () => {
         cancel();
-        this.#waiting.delete(end);
+        this.#waiters.delete(wake);
         resolve();
       };
-      const cancel = this.#clock.after(delayMs, end);
-      this.#waiting.add(end);
+      const cancel = this.#clock.after(delayMs, wake);
+      this.#waiters.add(wake);
     });
   }
 }

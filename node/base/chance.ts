@@ -3,7 +3,7 @@ import { v4 } from "@lukeed/uuid/secure";
 import type { Random } from "./clock.ts";
 
 /** Injected randomness: production code uses no other. */
-export interface Chance {
+export interface RandomSource {
   /** Uniform in [0, 1), for delays and the like: nothing secret. */
   readonly random: Random;
   /** A UUID v4 that was never drawn before, anywhere. */
@@ -12,7 +12,7 @@ export interface Chance {
   secret(sizeBytes: number): Buffer;
 }
 
-export const systemChance: Chance = {
+export const systemRandom: RandomSource = {
   random: Math.random,
   uuid: v4,
   secret: (sizeBytes) => randomBytes(sizeBytes),

@@ -7,54 +7,54 @@ export interface Clock {
   /** Calls `task` once after `delayMs`, or 25 days; the result cancels it. The timer does not keep the process alive. */
   after(delayMs: number, task: () => void): () => void;
   /** Repeated work falls on multiples of this time, so that it wakes an idle process together; left out: whenever it is due. */
-  readonly beatMs?: number;
+  readonly alignMs?: number;
   /** Calls `task` once at the end of this turn of the event loop, so that work of one turn can be gathered. */
-  soon(task: () => void): void;
+  defer(task: () => void): void;
 }
 
 /** Injected randomness, uniform in [0, 1). */
 export type Random = () => number;
 
 /** 25 days. Node takes a longer time for a millisecond. */
-const longestTimerMs = 2 ** 31 - 1;
+const maxTimerMs = 2 ** 31 - 1;
 
-const systemBeatMs = 250;
+const systemAlignMs = 250;
 const secondMs = 1000;
 /** Puts the beats on those of the wall clock, so that an idle node handles its own timers and its peers' messages in one wake-up. */
 const phaseMs = performance.timeOrigin % secondMs;
 /** Timers that are due within this time after a beat share one timer of Node. */
-const beatLengthMs = 2;
+const alignToleranceMs = 2;
 /** A shared timer stays until it is due, even if all its tasks are cancelled. */
-const longestSharedMs = 10_000;
-const tasksByBeat = new Map<number, Set<{ readonly task: () => void }>>();
+const maxSharedTimerMs = 10_000;
+const tasksByDueTime = new Map<number, Set<{ readonly task: () => void }>>();
 
 export const systemClock: Clock = {
-  beatMs: systemBeatMs,
+  alignMs: systemAlignMs,
   monotonicMs: () => performance.now() + phaseMs,
   wallMs: () => Date.now(),
   after(delayMs, task) {
     const nowMs = performance.now() + phaseMs;
-    const beat = Math.floor((nowMs + delayMs) / systemBeatMs) * systemBeatMs;
-    if (beat > nowMs && nowMs + delayMs < beat + beatLengthMs && delayMs <= longestSharedMs)
-      return onBeat(beat, nowMs, task);
-    const timer = setTimeout(task, Math.min(delayMs, longestTimerMs));
+    const dueMs = Math.floor((nowMs + delayMs) / systemAlignMs) * systemAlignMs;
+    if (dueMs > nowMs && nowMs + delayMs < dueMs + alignToleranceMs && delayMs <= maxSharedTimerMs)
+      return addToSharedTimer(dueMs, nowMs, task);
+    const timer = setTimeout(task, Math.min(delayMs, maxTimerMs));
     timer.unref();
     return () => clearTimeout(timer);
   },
-  soon(task) {
+  defer(task) {
     setImmediate(task);
   },
 };
 
-function onBeat(beat: number, nowMs: number, task: () => void): () => void {
-  const tasks = tasksByBeat.get(beat) ?? new Set();
-  if (!tasksByBeat.has(beat)) {
-    tasksByBeat.set(beat, tasks);
+function addToSharedTimer(dueMs: number, nowMs: number, task: () => void): () => void {
+  const tasks = tasksByDueTime.get(dueMs) ?? new Set();
+  if (!tasksByDueTime.has(dueMs)) {
+    tasksByDueTime.set(dueMs, tasks);
     const runAll = (): void => {
-      tasksByBeat.delete(beat);
-      for (const each of tasks) each.task();
+      tasksByDueTime.delete(dueMs);
+      for (const scheduled of tasks) scheduled.task();
     };
-    setTimeout(runAll, Math.ceil(beat + beatLengthMs - nowMs)).unref();
+    setTimeout(runAll, Math.ceil(dueMs + alignToleranceMs - nowMs)).unref();
   }
   const entry = { task };
   tasks.add(entry);
@@ -65,23 +65,23 @@ function onBeat(beat: number, nowMs: number, task: () => void): () => void {
  * The time until the beat that is next to `delayMs` from now, for work that need not be exact. Work that comes once a second or
  * less often falls on whole seconds.
  */
-export function untilBeat(clock: Clock, delayMs: number): number {
-  const { beatMs } = clock;
-  return untilMultiple(clock, delayMs, beatMs !== undefined && delayMs >= secondMs ? secondMs : beatMs);
+export function alignedDelay(clock: Clock, delayMs: number): number {
+  const { alignMs } = clock;
+  return delayToMultiple(clock, delayMs, alignMs !== undefined && delayMs >= secondMs ? secondMs : alignMs);
 }
 
-function untilMultiple(clock: Clock, delayMs: number, stepMs: number | undefined): number {
+function delayToMultiple(clock: Clock, delayMs: number, stepMs: number | undefined): number {
   if (stepMs === undefined || delayMs < stepMs) return delayMs;
   const nowMs = clock.monotonicMs();
   return Math.ceil(Math.round((nowMs + delayMs) / stepMs) * stepMs - nowMs);
 }
 
 /** Calls `task` about every `everyMs`, the first time after that long; the result ends it. */
-export function repeatedly(clock: Clock, everyMs: number, task: () => void): () => void {
+export function repeatEvery(clock: Clock, everyMs: number, task: () => void): () => void {
   // The first wait is often a time limit, which must not be off by half a second.
-  let cancel = clock.after(untilMultiple(clock, everyMs, clock.beatMs), again);
-  function again(): void {
-    cancel = clock.after(untilBeat(clock, everyMs), again);
+  let cancel = clock.after(delayToMultiple(clock, everyMs, clock.alignMs), tick);
+  function tick(): void {
+    cancel = clock.after(alignedDelay(clock, everyMs), tick);
     task();
   }
   return () => cancel();

@@ -1,20 +1,18 @@
 import { createRequire } from "node:module";
 import { crc32 as zlibCrc32 } from "node:zlib";
 
-type Crc32 = (bytes: Uint8Array, before: number) => number;
+type Crc32 = (bytes: Uint8Array, seed: number) => number;
 
 /** Below this size, calling the addon costs more than it saves. */
-const addonFromBytes = 1024;
+const addonMinBytes = 1024;
 const addonCrc32 = loadAddon();
 
 /**
  * The CRC-32 of zlib, for the bytes of files: by the processor's carry-less multiplication, which Node's zlib does not use.
- * `before`: the checksum of what came first.
+ * `seed`: the checksum of what came first.
  */
-export function crc32(bytes: Uint8Array, before = 0): number {
-  return addonCrc32 !== undefined && bytes.length >= addonFromBytes
-    ? addonCrc32(bytes, before)
-    : zlibCrc32(bytes, before);
+export function crc32(bytes: Uint8Array, seed = 0): number {
+  return addonCrc32 !== undefined && bytes.length >= addonMinBytes ? addonCrc32(bytes, seed) : zlibCrc32(bytes, seed);
 }
 
 /** The package is optional: it has no binary for some platforms. */

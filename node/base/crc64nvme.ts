@@ -9,25 +9,25 @@ export class Crc64Nvme {
   update(bytes: Uint8Array): void {
     let high = this.#high;
     let low = this.#low;
-    let at = 0;
-    for (const end = bytes.length - 7; at < end; at += 8) {
-      low ^= word(bytes, at);
-      high ^= word(bytes, at + 4);
+    let offset = 0;
+    for (const end = bytes.length - 7; offset < end; offset += 8) {
+      low ^= readWord(bytes, offset);
+      high ^= readWord(bytes, offset + 4);
       let nextHigh = 0;
       let nextLow = 0;
-      for (let place = 0; place < 4; place += 1) {
-        const early = ((7 - place) << 8) | ((low >>> (8 * place)) & 0xff);
-        const late = ((3 - place) << 8) | ((high >>> (8 * place)) & 0xff);
-        nextHigh ^= (highs[early] as number) ^ (highs[late] as number);
-        nextLow ^= (lows[early] as number) ^ (lows[late] as number);
+      for (let byteIndex = 0; byteIndex < 4; byteIndex += 1) {
+        const lowIndex = ((7 - byteIndex) << 8) | ((low >>> (8 * byteIndex)) & 0xff);
+        const highIndex = ((3 - byteIndex) << 8) | ((high >>> (8 * byteIndex)) & 0xff);
+        nextHigh ^= (highTable[lowIndex] as number) ^ (highTable[highIndex] as number);
+        nextLow ^= (lowTable[lowIndex] as number) ^ (lowTable[highIndex] as number);
       }
       high = nextHigh;
       low = nextLow;
     }
-    for (; at < bytes.length; at += 1) {
-      const index = (low ^ (bytes[at] as number)) & 0xff;
-      low = ((low >>> 8) | (high << 24)) ^ (lows[index] as number);
-      high = (high >>> 8) ^ (highs[index] as number);
+    for (; offset < bytes.length; offset += 1) {
+      const index = (low ^ (bytes[offset] as number)) & 0xff;
+      low = ((low >>> 8) | (high << 24)) ^ (lowTable[index] as number);
+      high = (high >>> 8) ^ (highTable[index] as number);
     }
     this.#high = high;
     this.#low = low;
@@ -41,26 +41,26 @@ export class Crc64Nvme {
   }
 }
 
-function word(bytes: Uint8Array, at: number): number {
+function readWord(bytes: Uint8Array, offset: number): number {
   return (
-    (bytes[at] as number) |
-    ((bytes[at + 1] as number) << 8) |
-    ((bytes[at + 2] as number) << 16) |
-    ((bytes[at + 3] as number) << 24)
+    (bytes[offset] as number) |
+    ((bytes[offset + 1] as number) << 8) |
+    ((bytes[offset + 2] as number) << 16) |
+    ((bytes[offset + 3] as number) << 24)
   );
 }
 
 /** Row `n` has what a byte leaves in the checksum when `n` zeros came after it. */
-const highs = new Int32Array(8 * 256);
-const lows = new Int32Array(8 * 256);
+const highTable = new Int32Array(8 * 256);
+const lowTable = new Int32Array(8 * 256);
 for (let byte = 0; byte < 256; byte += 1) {
   let value = BigInt(byte);
   for (let bit = 0; bit < 8; bit += 1) value = (value & 1n) === 1n ? (value >> 1n) ^ 0x9a6c9329ac4bc9b5n : value >> 1n;
-  highs[byte] = Number(BigInt.asIntN(32, value >> 32n));
-  lows[byte] = Number(BigInt.asIntN(32, value));
+  highTable[byte] = Number(BigInt.asIntN(32, value >> 32n));
+  lowTable[byte] = Number(BigInt.asIntN(32, value));
 }
-for (let at = 256; at < highs.length; at += 1) {
-  const [high, low] = [highs[at - 256] as number, lows[at - 256] as number];
-  highs[at] = (high >>> 8) ^ (highs[low & 0xff] as number);
-  lows[at] = ((low >>> 8) | (high << 24)) ^ (lows[low & 0xff] as number);
+for (let offset = 256; offset < highTable.length; offset += 1) {
+  const [high, low] = [highTable[offset - 256] as number, lowTable[offset - 256] as number];
+  highTable[offset] = (high >>> 8) ^ (highTable[low & 0xff] as number);
+  lowTable[offset] = ((low >>> 8) | (high << 24)) ^ (lowTable[low & 0xff] as number);
 }

@@ -13,7 +13,7 @@ export class RunningDigests {
   readonly #running: readonly (readonly [DigestAlgorithm, RunningChecksum])[];
 
   constructor(algorithms: readonly DigestAlgorithm[]) {
-    this.#running = [...new Set(algorithms)].map((algorithm) => [algorithm, startChecksum(algorithm)]);
+    this.#running = [...new Set(algorithms)].map((algorithm) => [algorithm, createChecksum(algorithm)]);
   }
 
   update(bytes: Uint8Array): void {
@@ -34,10 +34,10 @@ export interface RunningChecksum {
 }
 
 class RunningCrc implements RunningChecksum {
-  readonly #next: (bytes: Uint8Array, before: number) => number;
+  readonly #next: (bytes: Uint8Array, seed: number) => number;
   #value = 0;
 
-  constructor(next: (bytes: Uint8Array, before: number) => number) {
+  constructor(next: (bytes: Uint8Array, seed: number) => number) {
     this.#next = next;
   }
 
@@ -70,7 +70,7 @@ class RunningHash implements RunningChecksum {
   }
 }
 
-export function startChecksum(algorithm: DigestAlgorithm): RunningChecksum {
+export function createChecksum(algorithm: DigestAlgorithm): RunningChecksum {
   switch (algorithm) {
     case "crc32":
       return new RunningCrc(crc32);

@@ -16,7 +16,7 @@ export class DurationHistogram {
   readonly name: string;
   readonly #help: string;
   readonly #bounds: readonly number[];
-  readonly #all: Durations[] = [];
+  readonly #series: DurationSeries[] = [];
 
   constructor({ name, help, bounds, registry }: DurationHistogramOptions) {
     this.name = name;
@@ -27,19 +27,19 @@ export class DurationHistogram {
   }
 
   /** The series with these labels; call it once for each set of labels. */
-  with(labels: Labels): Durations {
-    const durations = new Durations(labels, this.#bounds);
-    this.#all.push(durations);
+  with(labels: Labels): DurationSeries {
+    const durations = new DurationSeries(labels, this.#bounds);
+    this.#series.push(durations);
     return durations;
   }
 
   async get() {
-    const values = this.#all.flatMap((durations) => durations.series(this.name));
+    const values = this.#series.flatMap((durations) => durations.samples(this.name));
     return { name: this.name, help: this.#help, type: "histogram", aggregator: "sum", values };
   }
 }
 
-export class Durations {
+export class DurationSeries {
   readonly #labels: Labels;
   readonly #bounds: readonly number[];
   /** One for each bound, and a last one for longer durations. */
@@ -54,18 +54,18 @@ export class Durations {
 
   observe(seconds: number): void {
     const bucket = this.#bounds.findIndex((bound) => seconds <= bound);
-    const at = bucket === -1 ? this.#bounds.length : bucket;
-    this.#counts[at] = (this.#counts[at] ?? 0) + 1;
+    const index = bucket === -1 ? this.#bounds.length : bucket;
+    this.#counts[index] = (this.#counts[index] ?? 0) + 1;
     this.#sum += seconds;
   }
 
   /** The samples of `/metrics`, where each bucket includes the smaller ones. */
-  series(name: string) {
+  samples(name: string) {
     const labels = this.#labels;
     let count = 0;
-    const buckets = Array.from(this.#counts, (counted, at) => {
-      count += counted;
-      return { metricName: `${name}_bucket`, labels: { le: this.#bounds[at] ?? "+Inf", ...labels }, value: count };
+    const buckets = Array.from(this.#counts, (bucketCount, index) => {
+      count += bucketCount;
+      return { metricName: `${name}_bucket`, labels: { le: this.#bounds[index] ?? "+Inf", ...labels }, value: count };
     });
     return [
       ...buckets,

@@ -1,26 +1,26 @@
 // The other side of `hash-thread.ts`: hashes what stands in the shared memory, in the order of the messages.
 import { parentPort, workerData } from "node:worker_threads";
 import { RunningDigests } from "./digests.ts";
-import type { Answer, Order } from "./hash-thread.ts";
+import type { HashRequest, HashResponse } from "./hash-thread.ts";
 
 const memory = new Uint8Array(workerData as SharedArrayBuffer);
 const bodies = new Map<number, RunningDigests>();
 
-parentPort?.on("message", (order: Order) => {
-  const { body } = order;
-  switch (order.type) {
+parentPort?.on("message", (request: HashRequest) => {
+  const { body } = request;
+  switch (request.type) {
     case "begin":
-      return void bodies.set(body, new RunningDigests(order.algorithms));
+      return void bodies.set(body, new RunningDigests(request.algorithms));
     case "add":
-      bodies.get(body)?.update(memory.subarray(order.start, order.end));
-      return answer({ type: "free", start: order.start });
+      bodies.get(body)?.update(memory.subarray(request.start, request.end));
+      return respond({ type: "free", start: request.start });
     case "digest":
-      return answer({ type: "digest", body, digests: bodies.get(body)?.digests() ?? {} });
+      return respond({ type: "digest", body, digests: bodies.get(body)?.digests() ?? {} });
     case "drop":
       return void bodies.delete(body);
   }
 });
 
-function answer(given: Answer): void {
-  parentPort?.postMessage(given);
+function respond(response: HashResponse): void {
+  parentPort?.postMessage(response);
 }

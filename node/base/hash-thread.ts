@@ -1,16 +1,16 @@
 import { Worker } from "node:worker_threads";
-import { cutTo } from "./chunks.ts";
+import { splitChunks } from "./chunks.ts";
 import { type DigestAlgorithm, type Digests, RunningDigests } from "./digests.ts";
 import { DepositoError } from "./errors.ts";
 import type { Sha256 } from "./ids.ts";
 
 /** What the thread is to do; `start` and `end` are places in the shared memory. */
-export type Order =
+export type HashRequest =
   | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
   | { readonly type: "add"; readonly body: number; readonly start: number; readonly end: number }
   | { readonly type: "digest" | "drop"; readonly body: number };
 
-export type Answer =
+export type HashResponse =
   | { readonly type: "free"; readonly start: number }
   | { readonly type: "digest"; readonly body: number; readonly digests: Digests };
 
@@ -33,7 +33,7 @@ const slots = 10;
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
 
-type Hashing = Pick<BodyHash, "add" | "drop"> & { readonly digests: () => Promise<Digests> };
+type HashJob = Pick<BodyHash, "add" | "drop"> & { readonly digests: () => Promise<Digests> };
 
 /**
  * A thread that hashes bodies beside the event loop.
@@ -46,59 +46,59 @@ class HashThread {
   readonly #bytes = Buffer.from(this.#memory);
   readonly #worker = new Worker(workerFile, { workerData: this.#memory, execArgv: [] });
   readonly #bodies = new Set<number>();
-  readonly #free = Array.from({ length: slots }, (_, at) => at * slotBytes);
+  readonly #freeSlots = Array.from({ length: slots }, (_, index) => index * slotBytes);
   /** Bodies that wait for a slot, in their order. */
-  readonly #waiting: PromiseWithResolvers<number>[] = [];
+  readonly #slotWaiters: PromiseWithResolvers<number>[] = [];
   readonly #digests = new Map<number, PromiseWithResolvers<Digests>>();
-  #last = 0;
+  #lastBodyId = 0;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(onFailure: () => void) {
-    this.#worker.on("message", (answer: Answer) => {
-      if (answer.type === "digest") this.#digests.get(answer.body)?.resolve(answer.digests);
-      else this.#release(answer.start);
+    this.#worker.on("message", (response: HashResponse) => {
+      if (response.type === "digest") this.#digests.get(response.body)?.resolve(response.digests);
+      else this.#release(response.start);
     });
     this.#worker.on("error", (error) => {
       onFailure();
       this.#failure = { error };
-      for (const { reject } of [...this.#waiting, ...this.#digests.values()]) reject(error);
+      for (const { reject } of [...this.#slotWaiters, ...this.#digests.values()]) reject(error);
     });
   }
 
-  begin(algorithms: readonly DigestAlgorithm[]): Hashing {
-    const body = ++this.#last;
+  startJob(algorithms: readonly DigestAlgorithm[]): HashJob {
+    const body = ++this.#lastBodyId;
     this.#bodies.add(body);
     this.#worker.ref();
-    this.#order({ type: "begin", body, algorithms });
+    this.#post({ type: "begin", body, algorithms });
     return {
       add: async (chunks) => {
-        for (const parts of cutTo(slotBytes, chunks)) await this.#add(body, parts);
+        for (const parts of splitChunks(slotBytes, chunks)) await this.#add(body, parts);
       },
       digests: async () => {
         if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the body was given up");
-        this.#check();
+        this.#throwIfFailed();
         const digest = Promise.withResolvers<Digests>();
         this.#digests.set(body, digest);
-        this.#order({ type: "digest", body });
+        this.#post({ type: "digest", body });
         return await digest.promise;
       },
       drop: () => {
         if (!this.#bodies.delete(body)) return;
         this.#digests.delete(body);
-        this.#order({ type: "drop", body });
+        this.#post({ type: "drop", body });
         // An idle thread must not keep the process alive.
         if (this.#bodies.size === 0) this.#worker.unref();
       },
     };
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   async #add(body: number, parts: readonly Uint8Array[]): Promise<void> {
-    this.#check();
-    const start = this.#free.pop() ?? (await this.#nextFree());
+    this.#throwIfFailed();
+    const start = this.#freeSlots.pop() ?? (await this.#waitForSlot());
     if (!this.#bodies.has(body)) return this.#release(start); // it was given up while it waited
     let end = start;
     for (const part of parts) {
@@ -106,23 +106,23 @@ class HashThread {
       this.#bytes.fill(part, end, end + part.length);
       end += part.length;
     }
-    this.#order({ type: "add", body, start, end });
+    this.#post({ type: "add", body, start, end });
   }
 
-  #nextFree(): Promise<number> {
+  #waitForSlot(): Promise<number> {
     const slot = Promise.withResolvers<number>();
-    this.#waiting.push(slot);
+    this.#slotWaiters.push(slot);
     return slot.promise;
   }
 
   #release(start: number): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#free.push(start);
+    const next = this.#slotWaiters.shift();
+    if (next === undefined) this.#freeSlots.push(start);
     else next.resolve(start);
   }
 
-  #order(order: Order): void {
-    this.#worker.postMessage(order);
+  #post(request: HashRequest): void {
+    this.#worker.postMessage(request);
   }
 }
 
@@ -130,14 +130,14 @@ class HashThread {
 let thread: HashThread | undefined;
 
 /** Hashes a body beside the event loop. */
-export function hashBeside(others: readonly DigestAlgorithm[] = []): BodyHash {
+export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
   thread ??= new HashThread(() => (thread = undefined));
-  return bodyHashOf(thread.begin(["sha256", ...others]));
+  return bodyHashOf(thread.startJob(["sha256", ...extraAlgorithms]));
 }
 
 /** Hashes a body at once. */
-export function hashHere(others: readonly DigestAlgorithm[] = []): BodyHash {
-  const running = new RunningDigests(["sha256", ...others]);
+export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
+  const running = new RunningDigests(["sha256", ...extraAlgorithms]);
   return bodyHashOf({
     add: (chunks) => {
       for (const chunk of chunks) running.update(chunk);
@@ -147,7 +147,7 @@ export function hashHere(others: readonly DigestAlgorithm[] = []): BodyHash {
   });
 }
 
-function bodyHashOf(hashing: Hashing): BodyHash {
-  const digests = hashing.digests as () => Promise<BodyDigests>;
-  return { ...hashing, digests, digest: async () => (await digests()).sha256 };
+function bodyHashOf(job: HashJob): BodyHash {
+  const digests = job.digests as () => Promise<BodyDigests>;
+  return { ...job, digests, digest: async () => (await digests()).sha256 };
 }

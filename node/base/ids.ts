@@ -1,5 +1,5 @@
 import type { Brand } from "./brand.ts";
-import { type Chance, systemChance } from "./chance.ts";
+import { type RandomSource, systemRandom } from "./chance.ts";
 import { invariant } from "./invariant.ts";
 
 /** A node's name in the configuration: 1 to 32 of `a-z`, `0-9` and `-`, not starting with `-`. */
@@ -44,15 +44,15 @@ export const parseSha256 = parserOf<Sha256>(/^[0-9a-f]{64}$/);
 export const parseBackupId = parserOf<BackupId>(/^[0-9a-f]{32}$/);
 export function parseUploadId(text: string): UploadId | undefined {
   const dot = text.indexOf(".");
-  const isOne = parseNodeId(text.slice(0, dot)) !== undefined && uuidV4.test(text.slice(dot + 1));
-  return isOne ? (text as UploadId) : undefined;
+  const isValid = parseNodeId(text.slice(0, dot)) !== undefined && uuidV4.test(text.slice(dot + 1));
+  return isValid ? (text as UploadId) : undefined;
 }
 export function parseReplicaCount(value: number): ReplicaCount | undefined {
   return Number.isSafeInteger(value) && value >= 1 ? (value as ReplicaCount) : undefined;
 }
 
-function parserOf<Id extends string>(form: RegExp): (text: string) => Id | undefined {
-  return (text) => (form.test(text) ? (text as Id) : undefined);
+function parserOf<Id extends string>(pattern: RegExp): (text: string) => Id | undefined {
+  return (text) => (pattern.test(text) ? (text as Id) : undefined);
 }
 
 /** The node that keeps the upload. */
@@ -61,24 +61,24 @@ export function nodeOfUpload(uploadId: UploadId): NodeId {
 }
 
 /** The branded whole number ≥ 0; for values of our own making, so anything else is a bug. */
-export const term = wholeNumber<Term>;
-export const logIndex = wholeNumber<LogIndex>;
-export const version = wholeNumber<Version>;
-export const staged = wholeNumber<Staged>;
+export const term = brandedInteger<Term>;
+export const logIndex = brandedInteger<LogIndex>;
+export const version = brandedInteger<Version>;
+export const staged = brandedInteger<Staged>;
 
-function wholeNumber<Whole extends number>(value: number): Whole {
+function brandedInteger<Branded extends number>(value: number): Branded {
   invariant(Number.isSafeInteger(value) && value >= 0, () => `not a whole number from 0: ${value}`);
-  return value as Whole;
+  return value as Branded;
 }
 
 export const newClientId = newUuid<ClientId>;
 export const newBlobId = newUuid<BlobId>;
 export const newCommandId = newUuid<CommandId>;
 export const newIncarnation = newUuid<Incarnation>;
-export function newUploadId(node: NodeId, chance?: Chance): UploadId {
-  return `${node}.${newUuid(chance)}` as UploadId;
+export function newUploadId(node: NodeId, random?: RandomSource): UploadId {
+  return `${node}.${newUuid(random)}` as UploadId;
 }
 
-function newUuid<Id extends string>(chance: Chance = systemChance): Id {
-  return chance.uuid() as Id;
+function newUuid<Id extends string>(random: RandomSource = systemRandom): Id {
+  return random.uuid() as Id;
 }

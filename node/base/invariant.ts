@@ -7,6 +7,6 @@ export class InvariantError extends Error {
  * Asserts a fact that holds unless the code is wrong; never used on outside input.
  * @throws {InvariantError} with the numbers, which are only computed on failure.
  */
-export function invariant(fact: unknown, numbers: () => string): asserts fact {
-  if (!fact) throw new InvariantError(numbers());
+export function invariant(condition: unknown, message: () => string): asserts condition {
+  if (!condition) throw new InvariantError(message());
 }

@@ -1,7 +1,7 @@
 import { type DestinationStream, type LoggerOptions, type Logger as PinoLogger, pino } from "pino";
 import { type Clock, systemClock } from "./clock.ts";
 import { DepositoError } from "./errors.ts";
-import { RepeatLimit } from "./repeat-limit.ts";
+import { LogRateLimiter } from "./repeat-limit.ts";
 
 /** JSON lines on stdout, one event each; bound fields name the node. */
 export type Logger = PinoLogger;
@@ -24,13 +24,13 @@ export function createLogger(
   descriptor: number = process.stdout.fd,
   clock: Pick<Clock, "after"> = systemClock,
 ): Logger {
-  const hooks = { logMethod: withoutRepeats(new RepeatLimit(clock, linesPerSecond)) };
-  const options = { level: levelOf(level), base: bindings, timestamp: pino.stdTimeFunctions.isoTime, hooks };
-  return pino(options, linesTo(descriptor));
+  const hooks = { logMethod: rateLimitHook(new LogRateLimiter(clock, linesPerSecond)) };
+  const options = { level: parseLevel(level), base: bindings, timestamp: pino.stdTimeFunctions.isoTime, hooks };
+  return pino(options, createDestination(descriptor));
 }
 
 /** Leaves out what cannot be written: a full disk under the log, or a closed terminal, must not end a node whose data is sound. */
-function linesTo(fd: number): DestinationStream {
+function createDestination(fd: number): DestinationStream {
   const open = () =>
     pino.destination({ fd, sync: true }).on("error", () => {
       destination = open(); // the former one would keep all lines from here on in memory
@@ -39,15 +39,16 @@ function linesTo(fd: number): DestinationStream {
   return { write: (line) => void destination.write(line) };
 }
 
-function withoutRepeats(limit: RepeatLimit): LogMethod {
+function rateLimitHook(limiter: LogRateLimiter): LogMethod {
   return function write(parts, method, level) {
     const message = parts.find((part) => typeof part === "string");
-    const sum = (more: number): void => method.call(this, { more }, message);
-    if (level >= errorLevel || message === undefined || limit.admits(message, sum)) method.apply(this, parts);
+    const logSuppressed = (more: number): void => method.call(this, { more }, message);
+    if (level >= errorLevel || message === undefined || limiter.allow(message, logSuppressed))
+      method.apply(this, parts);
   };
 }
 
-function levelOf(text: string | undefined): string {
+function parseLevel(text: string | undefined): string {
   const level = text?.toLowerCase() || "info";
   const known = [...Object.keys(pino.levels.values), "silent"];
   if (known.includes(level)) return level;

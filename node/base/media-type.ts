@@ -3,41 +3,41 @@ import { extname } from "node:path";
 import mimeTypes from "mime-types";
 
 /** The type of a file about which nothing is known. */
-export const unknownType = "application/octet-stream";
+export const defaultMediaType = "application/octet-stream";
 
 /** `.ts` and `.mts` can be films or 3D models, or TypeScript. */
-const otherwiseText = new Set([unknownType, "video/mp2t", "model/vnd.mts"]);
+const ambiguousTypes = new Set([defaultMediaType, "video/mp2t", "model/vnd.mts"]);
 
 /** Types that browsers know only by their registered names. */
-const registered: Readonly<Record<string, string>> = { "audio/x-flac": "audio/flac" };
+const registeredNames: Readonly<Record<string, string>> = { "audio/x-flac": "audio/flac" };
 
 /**
  * The type by the name's ending. UTF-8 text gets its charset, and the type of text if the ending is unknown or
  * ambiguous.
  */
 export function mediaTypeOf(name: string, isText: boolean): string {
-  const listed = mimeTypes.lookup(extname(name)) || unknownType;
-  const named = registered[listed] ?? listed;
+  const listed = mimeTypes.lookup(extname(name)) || defaultMediaType;
+  const named = registeredNames[listed] ?? listed;
   if (!isText) return named;
   if (named.startsWith("text/")) return `${named}; charset=utf-8`;
-  return otherwiseText.has(named) ? "text/plain; charset=utf-8" : named;
+  return ambiguousTypes.has(named) ? "text/plain; charset=utf-8" : named;
 }
 
 /**
  * The type that `Content-Type` gives. A range, such as `image/*`, which some generated programs send, gives none, as no
  * file has it.
  */
-export function givenType(field: string | undefined): string | undefined {
+export function explicitMediaType(field: string | undefined): string | undefined {
   return field === undefined || field === "" || /^[^/;]*\/\*[ \t]*(?:;|$)/.test(field) ? undefined : field;
 }
 
 /** Whether `type` was derived and not chosen, so that it is derived anew for other bytes. */
 export function isDerivedType(name: string, type: string): boolean {
-  return type === unknownType || [true, false].some((isText) => type === mediaTypeOf(name, isText));
+  return type === defaultMediaType || [true, false].some((isText) => type === mediaTypeOf(name, isText));
 }
 
 /** Finds out whether the bytes that pass are UTF-8 text. */
-export class TextCheck {
+export class TextDetector {
   #isText = true;
   /** An incomplete character at the end of the last bytes. */
   #rest: Uint8Array = new Uint8Array();
@@ -47,7 +47,7 @@ export class TextCheck {
     if (!this.#isText || chunk.length === 0) return;
     this.#hasAny = true;
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
-    const end = endOfCharacters(bytes);
+    const end = completeUtf8Length(bytes);
     // Text has no zeros; with escapes it is in an older Asian encoding.
     this.#isText = isUtf8(bytes.subarray(0, end)) && !bytes.includes(0) && !bytes.includes(0x1b);
     this.#rest = Uint8Array.from(bytes.subarray(end));
@@ -65,7 +65,7 @@ export class TextCheck {
 }
 
 /** Where an incomplete last character begins. */
-function endOfCharacters(bytes: Uint8Array): number {
+function completeUtf8Length(bytes: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, bytes.length); back++) {
     const byte = bytes[bytes.length - back] ?? 0;
     if (byte >= 0x80 && byte < 0xc0) continue;

@@ -10,40 +10,42 @@ export function createMetrics(): Metrics {
 }
 
 /** 25 days, the longest time of a timer. */
-const leastOftenMs = 2 ** 31 - 1;
+const maxTimerMs = 2 ** 31 - 1;
 
 /** What measures the process is never let go, and so must not know of a node, which may begin anew in it. */
-let ofProcess: Metrics | undefined;
+let processMetrics: Metrics | undefined;
 
 /** With the metrics of the process: its release, memory, CPU, descriptors, and the delay of its event loop since the last request. */
 export function createProcessMetrics(): Metrics {
-  if (ofProcess === undefined) {
-    ofProcess = createMetrics();
-    collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: leastOftenMs });
-    measureTurns(ofProcess);
+  if (processMetrics === undefined) {
+    processMetrics = createMetrics();
+    collectDefaultMetrics({ register: processMetrics, eventLoopMonitoringPrecision: maxTimerMs });
+    registerEventLoopMetrics(processMetrics);
     const release = [{ version }, 1] as const;
-    meterOf(ofProcess).showEach("deposito_build_info", "1, with the release that runs", ["version"], () => [release]);
+    meterOf(processMetrics).labeledGauge("deposito_build_info", "1, with the release that runs", ["version"], () => [
+      release,
+    ]);
   }
-  return Registry.merge([ofProcess]);
+  return Registry.merge([processMetrics]);
 }
 
 /**
  * How long the turns of the event loop take, by the names that dashboards know. prom-client measures them with a timer, which wakes an idle
  * process a hundred times a second.
  */
-function measureTurns(metrics: Metrics): void {
-  const turns = monitorEventLoopDelay({ samplePerIteration: true });
-  turns.enable();
+function registerEventLoopMetrics(metrics: Metrics): void {
+  const delays = monitorEventLoopDelay({ samplePerIteration: true });
+  delays.enable();
   const values = {
-    min: () => turns.min,
-    max: () => turns.max,
-    mean: () => turns.mean,
-    stddev: () => turns.stddev,
-    p50: () => turns.percentile(50),
-    p90: () => turns.percentile(90),
+    min: () => delays.min,
+    max: () => delays.max,
+    mean: () => delays.mean,
+    stddev: () => delays.stddev,
+    p50: () => delays.percentile(50),
+    p90: () => delays.percentile(90),
     p99() {
-      const value = turns.percentile(99);
-      turns.reset(); // it is the last one that is read
+      const value = delays.percentile(99);
+      delays.reset(); // it is the last one that is read
       return value;
     },
   };
@@ -51,18 +53,23 @@ function measureTurns(metrics: Metrics): void {
     const metric = `nodejs_eventloop_lag_${name}_seconds`;
     metrics.removeSingleMetric(metric);
     const help = `how long turns of the event loop took since the last request, ${name}`;
-    meterOf(metrics).show(metric, help, () => (turns.count === 0 ? 0 : read() / 1e9));
+    meterOf(metrics).gauge(metric, help, () => (delays.count === 0 ? 0 : read() / 1e9));
   }
 }
 
-type Labelled<Label extends string> = readonly [labels: Readonly<Partial<Record<Label, string>>>, value: number];
+type LabeledValue<Label extends string> = readonly [labels: Readonly<Partial<Record<Label, string>>>, value: number];
 
 /** Makes the metrics of one part; without a registry they are counted and not shown. */
 export function meterOf(metrics: Metrics | undefined) {
   const registers = metrics === undefined ? [] : [metrics];
-  const each =
+  const collector =
     (Kind: typeof Gauge | typeof Counter) =>
-    <Label extends string>(name: string, help: string, labelNames: Label[], values: () => Iterable<Labelled<Label>>) =>
+    <Label extends string>(
+      name: string,
+      help: string,
+      labelNames: Label[],
+      values: () => Iterable<LabeledValue<Label>>,
+    ) =>
       void new Kind<Label>({
         name,
         help,
@@ -79,10 +86,10 @@ export function meterOf(metrics: Metrics | undefined) {
       new Counter<Label>({ name, help, labelNames, registers }),
     histogram: (name: string, help: string, buckets: number[]) => new Histogram({ name, help, buckets, registers }),
     /** A value that is read at each request for `/metrics`. */
-    show: (name: string, help: string, value: () => number) => each(Gauge)(name, help, [], () => [[{}, value()]]),
+    gauge: (name: string, help: string, value: () => number) => collector(Gauge)(name, help, [], () => [[{}, value()]]),
     /** The same for several values, each with its labels. */
-    showEach: each(Gauge),
-    countEach: each(Counter),
+    labeledGauge: collector(Gauge),
+    labeledCounter: collector(Counter),
   };
 }
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
 
 /** A schema for text that one of the parsers of `ids.ts` accepts. */
-export function parsed<T>(parse: (text: string) => T | undefined) {
+export function idSchema<T>(parse: (text: string) => T | undefined) {
   return z.string().transform((text, context): T => {
     const value = parse(text);
     if (value !== undefined) return value;

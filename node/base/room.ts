@@ -1,30 +1,30 @@
 import type { Clock } from "./clock.ts";
 import { DepositoError } from "./errors.ts";
 
-/** Calls `told` when the room is not needed any more; the result ends that. */
-export type WhenLeft = (told: () => void) => () => void;
+/** Calls `listener` when the room is not needed any more; the result ends that. */
+export type OnAbort = (listener: () => void) => () => void;
 
-export interface Entry {
-  /** A turn from `newTurn`; left out: a new one. */
-  readonly turn?: number;
-  readonly whenLeft?: WhenLeft | undefined;
+export interface AcquireOptions {
+  /** A turn from `newTicket`; left out: a new one. */
+  readonly ticket?: number;
+  readonly onAbort?: OnAbort | undefined;
 }
 
-interface Waiting {
-  readonly turn: number;
+interface Waiter {
+  readonly ticket: number;
   readonly size: number;
-  readonly enter: () => void;
+  readonly grant: () => void;
 }
 
 /** What one owner has inside, and what waits. */
 interface Share {
-  taken: number;
+  used: number;
   /** In the order of their turns. */
-  readonly waiting: Waiting[];
+  readonly waiters: Waiter[];
 }
 
 /** Something leaves within this time, even on a busy machine, unless a disk hangs. */
-const stillMs = 5000;
+const stallTimeoutMs = 5000;
 
 /**
  * Admits a limited number of bytes or pieces at a time; the others wait. The owner with the least inside comes first,
@@ -33,45 +33,45 @@ const stillMs = 5000;
  * If nothing leaves or makes progress for some seconds, everything inside waits for a disk that hangs, maybe for
  * minutes. Then its room is given to others, whose bytes may go to other disks.
  */
-export class Room {
-  readonly #size: number;
+export class Semaphore {
+  readonly #capacity: number;
   readonly #clock: Clock;
   /** Owners that have anything here, the one with the latest change last. */
   readonly #shares = new Map<string, Share>();
-  #taken = 0;
+  #used = 0;
   /** The release functions of all that are inside. */
-  readonly #inside = new Set<() => void>();
-  #endWatch: (() => void) | undefined;
-  #waitingCount = 0;
-  #turns = 0;
+  readonly #releasers = new Set<() => void>();
+  #cancelStallTimer: (() => void) | undefined;
+  #waiterCount = 0;
+  #lastTicket = 0;
 
   constructor(size: number, clock: Clock) {
-    this.#size = size;
+    this.#capacity = size;
     this.#clock = clock;
   }
 
   /** Whether others wait for room. */
-  get isScarce(): boolean {
-    return this.#waitingCount > 0;
+  get hasWaiters(): boolean {
+    return this.#waiterCount > 0;
   }
 
   /** A turn for something that enters several times: it comes before everything of its owner with a later turn. */
-  newTurn(): number {
-    return ++this.#turns;
+  newTicket(): number {
+    return ++this.#lastTicket;
   }
 
   /** Whether another owner waits that would have less inside than this one even after taking over `size` of its room. */
-  isOwedBy(owner: string, size: number): boolean {
-    const [other, share] = this.#first() ?? [];
-    const next = share?.waiting[0];
+  shouldYield(owner: string, size: number): boolean {
+    const [other, share] = this.#nextOwner() ?? [];
+    const next = share?.waiters[0];
     if (share === undefined || next === undefined || other === owner) return false;
-    const taken = this.#shares.get(owner)?.taken ?? 0;
-    return share.taken + size <= taken && share.taken + next.size < taken;
+    const used = this.#shares.get(owner)?.used ?? 0;
+    return share.used + size <= used && share.used + next.size < used;
   }
 
   /** Notes that something inside makes progress, so no disk hangs. */
   noteProgress(): void {
-    this.#watch();
+    this.#resetStallTimer();
   }
 
   /**
@@ -79,95 +79,99 @@ export class Room {
    * room enters alone.
    * @throws {DepositoError} `upload-aborted`: the room is not needed any more.
    */
-  async enter(owner: string, size = 1, entry: Entry = {}): Promise<() => void> {
-    const share = this.#shares.get(owner) ?? { taken: 0, waiting: [] };
+  async acquire(owner: string, size = 1, options: AcquireOptions = {}): Promise<() => void> {
+    const share = this.#shares.get(owner) ?? { used: 0, waiters: [] };
     this.#shares.set(owner, share);
-    if (this.isScarce || !this.#isFree(size)) await this.#wait(owner, share, size, entry);
-    else this.#take(share, size);
-    const leave = (): void => {
-      if (!this.#inside.delete(leave)) return;
-      this.#take(share, -size);
-      if (this.#shares.get(owner) === share) this.#putLast(owner, share);
-      this.#forget(owner, share);
-      this.#admit();
+    if (this.hasWaiters || !this.#hasCapacity(size)) await this.#wait(owner, share, size, options);
+    else this.#addUsage(share, size);
+    const release = (): void => {
+      if (!this.#releasers.delete(release)) return;
+      this.#addUsage(share, -size);
+      if (this.#shares.get(owner) === share) this.#moveToBack(owner, share);
+      this.#removeIfIdle(owner, share);
+      this.#admitWaiters();
     };
-    this.#inside.add(leave);
-    return leave;
+    this.#releasers.add(release);
+    return release;
   }
 
-  #take(share: Share, size: number): void {
-    share.taken += size;
-    this.#taken += size;
+  #addUsage(share: Share, size: number): void {
+    share.used += size;
+    this.#used += size;
   }
 
-  #putLast(owner: string, share: Share): void {
+  #moveToBack(owner: string, share: Share): void {
     this.#shares.delete(owner);
     this.#shares.set(owner, share);
   }
 
-  #forget(owner: string, share: Share): void {
+  #removeIfIdle(owner: string, share: Share): void {
     // A share with nothing inside may have been removed, and replaced by a new one.
-    if (share.taken === 0 && share.waiting.length === 0 && this.#shares.get(owner) === share)
-      this.#shares.delete(owner);
+    if (share.used === 0 && share.waiters.length === 0 && this.#shares.get(owner) === share) this.#shares.delete(owner);
   }
 
-  #wait(owner: string, share: Share, size: number, { turn = this.newTurn(), whenLeft }: Entry): Promise<void> {
+  #wait(
+    owner: string,
+    share: Share,
+    size: number,
+    { ticket = this.newTicket(), onAbort }: AcquireOptions,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
-      const endWatch = whenLeft?.(() => {
-        const at = share.waiting.indexOf(waiting);
-        if (at === -1) return;
-        this.#takeOut(share, at);
-        this.#forget(owner, share);
+      const unsubscribe = onAbort?.(() => {
+        const index = share.waiters.indexOf(waiter);
+        if (index === -1) return;
+        this.#removeWaiter(share, index);
+        this.#removeIfIdle(owner, share);
         reject(new DepositoError("upload-aborted", "the client went away before there was room for its bytes"));
-        this.#admit();
+        this.#admitWaiters();
       });
-      const enter = (): void => {
-        endWatch?.();
+      const grant = (): void => {
+        unsubscribe?.();
         resolve();
       };
-      const waiting: Waiting = { turn, size, enter };
-      share.waiting.splice(share.waiting.findLastIndex((other) => other.turn <= turn) + 1, 0, waiting);
-      this.#waitingCount += 1;
-      if (this.#waitingCount === 1) this.#watch();
+      const waiter: Waiter = { ticket, size, grant };
+      share.waiters.splice(share.waiters.findLastIndex((other) => other.ticket <= ticket) + 1, 0, waiter);
+      this.#waiterCount += 1;
+      if (this.#waiterCount === 1) this.#resetStallTimer();
     });
   }
 
-  #takeOut(share: Share, at: number): void {
-    share.waiting.splice(at, 1);
-    this.#waitingCount -= 1;
+  #removeWaiter(share: Share, index: number): void {
+    share.waiters.splice(index, 1);
+    this.#waiterCount -= 1;
   }
 
-  #isFree(size: number): boolean {
-    return this.#taken === 0 || this.#taken + size <= this.#size;
+  #hasCapacity(size: number): boolean {
+    return this.#used === 0 || this.#used + size <= this.#capacity;
   }
 
-  #admit(): void {
-    while (this.isScarce) {
-      const [owner, share] = this.#first() ?? [];
-      const next = share?.waiting[0];
-      if (owner === undefined || share === undefined || next === undefined || !this.#isFree(next.size)) break;
-      this.#takeOut(share, 0);
-      this.#take(share, next.size);
-      this.#putLast(owner, share);
-      next.enter();
+  #admitWaiters(): void {
+    while (this.hasWaiters) {
+      const [owner, share] = this.#nextOwner() ?? [];
+      const next = share?.waiters[0];
+      if (owner === undefined || share === undefined || next === undefined || !this.#hasCapacity(next.size)) break;
+      this.#removeWaiter(share, 0);
+      this.#addUsage(share, next.size);
+      this.#moveToBack(owner, share);
+      next.grant();
     }
-    this.#watch();
+    this.#resetStallTimer();
   }
 
   /** The waiting owner with the least inside; among equals, the one with the earliest change. */
-  #first(): [owner: string, share: Share] | undefined {
+  #nextOwner(): [owner: string, share: Share] | undefined {
     let first: [string, Share] | undefined;
     for (const entry of this.#shares)
-      if (entry[1].waiting.length > 0 && entry[1].taken < (first?.[1].taken ?? Number.POSITIVE_INFINITY)) first = entry;
+      if (entry[1].waiters.length > 0 && entry[1].used < (first?.[1].used ?? Number.POSITIVE_INFINITY)) first = entry;
     return first;
   }
 
   /** Restarts the time limit whenever something leaves or makes progress. */
-  #watch(): void {
-    this.#endWatch?.();
-    const end = () => {
-      for (const leave of this.#inside) leave();
+  #resetStallTimer(): void {
+    this.#cancelStallTimer?.();
+    const releaseAll = () => {
+      for (const release of this.#releasers) release();
     };
-    this.#endWatch = this.isScarce ? this.#clock.after(stillMs, end) : undefined;
+    this.#cancelStallTimer = this.hasWaiters ? this.#clock.after(stallTimeoutMs, releaseAll) : undefined;
   }
 }

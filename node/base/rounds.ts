@@ -1,10 +1,10 @@
-import { type Clock, untilBeat } from "./clock.ts";
+import { alignedDelay, type Clock } from "./clock.ts";
 import { DepositoError } from "./errors.ts";
 
-export interface RoundsOptions {
+export interface PeriodicTaskOptions {
   readonly clock: Clock;
   /** Does the work once; resolves to how long to rest until it is done again. */
-  readonly round: (signal: AbortSignal) => Promise<number>;
+  readonly runOnce: (signal: AbortSignal) => Promise<number>;
   /** Returns after which time to try again when a round has failed; throws errors that must end the node. */
   readonly onFailure: (error: DepositoError) => number;
   /** A bug came to light: the process must end. */
@@ -12,13 +12,13 @@ export interface RoundsOptions {
 }
 
 /** Work that a node repeats from `start` to `close`. */
-export class Rounds {
-  readonly #options: RoundsOptions;
+export class PeriodicTask {
+  readonly #options: PeriodicTaskOptions;
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
-  #cancelRest: (() => void) | undefined;
+  #cancelTimer: (() => void) | undefined;
 
-  constructor(options: RoundsOptions) {
+  constructor(options: PeriodicTaskOptions) {
     this.#options = options;
   }
 
@@ -29,19 +29,19 @@ export class Rounds {
   /** Aborts the round under way, and resolves when it has ended. */
   async close(): Promise<void> {
     this.#stopping.abort(new DepositoError("no-quorum", "this node is stopping"));
-    this.#cancelRest?.();
+    this.#cancelTimer?.();
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    const { clock, round, onFailure, onFatal } = this.#options;
+    const { clock, runOnce, onFailure, onFatal } = this.#options;
     const { signal } = this.#stopping;
     try {
-      const restMs = await round(signal).catch((error: unknown) => {
+      const delayMs = await runOnce(signal).catch((error: unknown) => {
         if (signal.aborted || !(error instanceof DepositoError)) throw error;
         return onFailure(error);
       });
-      if (!signal.aborted) this.#cancelRest = clock.after(untilBeat(clock, restMs), () => this.start());
+      if (!signal.aborted) this.#cancelTimer = clock.after(alignedDelay(clock, delayMs), () => this.start());
     } catch (error) {
       if (!signal.aborted) onFatal(error);
     }

@@ -22,7 +22,7 @@ export interface RepairSettings {
 }
 
 /** How often a node removes its orphaned blobs. */
-export interface KeepingPace {
+export interface GcSettings {
   /**
    * The least time between two garbage collections. An orphaned blob is kept that long, because the deposit that it belongs
    * to may not be in the log yet.
@@ -30,10 +30,10 @@ export interface KeepingPace {
   readonly collectEveryMs: number;
 }
 
-export const defaultKeeping: KeepingPace = { collectEveryMs: 10 * 60_000 };
+export const defaultGcSettings: GcSettings = { collectEveryMs: 10 * 60_000 };
 
 /** The memory for small files that a door received or sent lately. */
-export const defaultRecentBytes = 32 << 20;
+export const defaultBlobCacheBytes = 32 << 20;
 
 /** Room that LevelDB needs to merge its tables, and that freeing the room of small blobs needs. */
 export const defaultMinFreeBytes = 256 << 20;

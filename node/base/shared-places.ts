@@ -2,9 +2,9 @@
  * Places, or bytes, that owners compete for. An owner gets more only while at least as much is free as it has: alone it
  * can take half of them, and a new owner always finds some free (dynamic thresholds, Choudhury and Hahne 1998).
  */
-export class SharedPlaces {
-  readonly #taken = new Map<string, number>();
-  readonly #onLeft: (() => void)[] = [];
+export class FairSharePool {
+  readonly #used = new Map<string, number>();
+  readonly #releaseListeners: (() => void)[] = [];
   #free: number;
 
   constructor(count: number) {
@@ -12,37 +12,37 @@ export class SharedPlaces {
   }
 
   /** False if the owner has its share, or so many are not free. */
-  take(owner: string, count = 1): boolean {
-    if (!this.mayTake(owner, count)) return false;
-    this.add(owner, count);
+  tryAcquire(owner: string, count = 1): boolean {
+    if (!this.canAcquire(owner, count)) return false;
+    this.charge(owner, count);
     return true;
   }
 
-  mayTake(owner: string, count = 1): boolean {
-    return (this.#taken.get(owner) ?? 0) + count <= this.#free;
+  canAcquire(owner: string, count = 1): boolean {
+    return (this.#used.get(owner) ?? 0) + count <= this.#free;
   }
 
   /** Counts places of an owner that cannot wait; a negative number gives them back. */
-  add(owner: string, count: number): void {
-    const taken = (this.#taken.get(owner) ?? 0) + count;
-    if (taken > 0) this.#taken.set(owner, taken);
-    else this.#taken.delete(owner);
+  charge(owner: string, count: number): void {
+    const used = (this.#used.get(owner) ?? 0) + count;
+    if (used > 0) this.#used.set(owner, used);
+    else this.#used.delete(owner);
     this.#free -= count;
-    if (count < 0) for (const told of this.#onLeft) told();
+    if (count < 0) for (const listener of this.#releaseListeners) listener();
   }
 
   /** Whether an owner has any. */
   has(owner: string): boolean {
-    return this.#taken.has(owner);
+    return this.#used.has(owner);
   }
 
-  /** Gives back what `take` gave. */
-  leave(owner: string, count = 1): void {
-    this.add(owner, -count);
+  /** Gives back what `tryAcquire` gave. */
+  release(owner: string, count = 1): void {
+    this.charge(owner, -count);
   }
 
-  /** Calls `told` whenever some are free again. */
-  watch(told: () => void): void {
-    this.#onLeft.push(told);
+  /** Calls `listener` whenever some are free again. */
+  onRelease(listener: () => void): void {
+    this.#releaseListeners.push(listener);
   }
 }

@@ -1,28 +1,28 @@
-import { pause, unlessAborted } from "./aborting.ts";
+import { sleep, unlessAborted } from "./aborting.ts";
 import type { Clock } from "./clock.ts";
 
 /** Runs the pieces of long work in turns. */
-export interface Pace {
+export interface Throttle {
   /** The result of the piece. @throws the signal's reason if it aborts before the piece has begun. */
-  piece<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result>;
+  run<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result>;
 }
 
-export interface SpareTimeOptions {
+export interface BackgroundThrottleOptions {
   readonly clock: Clock;
   /** Whether there are no requests now. */
-  readonly isQuiet: () => boolean;
+  readonly isIdle: () => boolean;
   /** While there are requests, the rest after a piece is so many times as long as the piece. */
-  readonly restBesideClients: number;
+  readonly busyPauseFactor: number;
 }
 
 /** A rest is left even then, since another node may run on the same machine. */
-const restWhileQuiet = 0.25;
+const idlePauseFactor = 0.25;
 /** On a busy machine a piece lasts long by waiting; this bounds the rest after it, so that the work ends under any load. */
-const longestRestMs = 100;
+const maxPauseMs = 100;
 
 /** For work that must not wait for clients. */
-export const atOnce: Pace = {
-  piece: async (signal, work) => {
+export const unthrottled: Throttle = {
+  run: async (signal, work) => {
     signal.throwIfAborted();
     return await work();
   },
@@ -36,60 +36,60 @@ export const atOnce: Pace = {
  *   scrub              ─┼─► in turn ──► piece ──► rest ──► piece ──► rest ──►
  *   count              ─┘
  */
-export class SpareTime implements Pace {
-  readonly #options: SpareTimeOptions;
+export class BackgroundThrottle implements Throttle {
+  readonly #options: BackgroundThrottleOptions;
   /** Resolves when all earlier pieces have had their turn. */
-  #turns: Promise<void> = Promise.resolve();
-  #lastedMs = 0;
-  #endedMs = 0;
+  #queueTail: Promise<void> = Promise.resolve();
+  #lastDurationMs = 0;
+  #lastEndMs = 0;
 
-  constructor(options: SpareTimeOptions) {
+  constructor(options: BackgroundThrottleOptions) {
     this.#options = options;
   }
 
-  async piece<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+  async run<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
     const { clock } = this.#options;
-    const before = this.#turns;
-    const turn = Promise.withResolvers<void>();
-    this.#turns = turn.promise;
+    const previous = this.#queueTail;
+    const done = Promise.withResolvers<void>();
+    this.#queueTail = done.promise;
     try {
-      await unlessAborted(signal, before);
-      await this.#rest(signal);
-      const beganMs = clock.monotonicMs();
+      await unlessAborted(signal, previous);
+      await this.#pause(signal);
+      const startMs = clock.monotonicMs();
       try {
         return await work();
       } finally {
-        this.#endedMs = clock.monotonicMs();
-        this.#lastedMs = this.#endedMs - beganMs;
+        this.#lastEndMs = clock.monotonicMs();
+        this.#lastDurationMs = this.#lastEndMs - startMs;
       }
     } finally {
       // An aborted piece keeps its place in the queue until the earlier ones are done, so that later ones do not
       // overtake them.
-      void before.then(turn.resolve);
+      void previous.then(done.resolve);
     }
   }
 
-  async #rest(signal: AbortSignal): Promise<void> {
-    const { clock, isQuiet, restBesideClients } = this.#options;
-    const restMs = Math.min(longestRestMs, this.#lastedMs * (isQuiet() ? restWhileQuiet : restBesideClients));
-    const leftMs = this.#endedMs + restMs - clock.monotonicMs();
+  async #pause(signal: AbortSignal): Promise<void> {
+    const { clock, isIdle, busyPauseFactor } = this.#options;
+    const pauseMs = Math.min(maxPauseMs, this.#lastDurationMs * (isIdle() ? idlePauseFactor : busyPauseFactor));
+    const remainingMs = this.#lastEndMs + pauseMs - clock.monotonicMs();
     // Between two pieces others have their turn, also where all that a piece needed was in memory.
-    if (leftMs > 0) await pause(clock, leftMs, signal);
-    else if (this.#endedMs > 0) await new Promise<void>((resolve) => clock.soon(resolve));
+    if (remainingMs > 0) await sleep(clock, remainingMs, signal);
+    else if (this.#lastEndMs > 0) await new Promise<void>((resolve) => clock.defer(resolve));
     signal.throwIfAborted();
   }
 }
 
 /** The same pages, each made in a piece of its own. */
-export async function* inPieces<Page>(
-  pace: Pace,
+export async function* throttlePages<Page>(
+  throttle: Throttle,
   signal: AbortSignal,
   pages: AsyncIterable<Page>,
 ): AsyncGenerator<Page, void, void> {
   const source = pages[Symbol.asyncIterator]();
   try {
     for (;;) {
-      const next = await pace.piece(signal, () => source.next());
+      const next = await throttle.run(signal, () => source.next());
       if (next.done === true) return;
       yield next.value;
     }

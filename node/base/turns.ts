@@ -4,34 +4,34 @@ import type { Clock } from "./clock.ts";
  * Admits a few pieces of long work to each turn of the event loop, so that many expensive requests delay each other and
  * nothing else.
  */
-export class Turns {
+export class TickLimiter {
   readonly #clock: Clock;
-  readonly #perTurn: number;
+  readonly #perTick: number;
   /** Pieces that are admitted to the next turn. */
-  #due = 0;
-  readonly #waiting: (() => void)[] = [];
+  #scheduled = 0;
+  readonly #waiters: (() => void)[] = [];
 
-  /** `perTurn`: so many pieces take some milliseconds together. */
-  constructor(clock: Clock, perTurn = 4) {
+  /** `perTick`: so many pieces take some milliseconds together. */
+  constructor(clock: Clock, perTick = 4) {
     this.#clock = clock;
-    this.#perTurn = perTurn;
+    this.#perTick = perTick;
   }
 
   /** Resolves when a piece may be done; first come, first served. */
-  next(): Promise<void> {
+  acquire(): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#due === this.#perTurn) this.#waiting.push(resolve);
+      if (this.#scheduled === this.#perTick) this.#waiters.push(resolve);
       else {
-        this.#due += 1;
-        this.#clock.soon(() => this.#admit(resolve));
+        this.#scheduled += 1;
+        this.#clock.defer(() => this.#admit(resolve));
       }
     });
   }
 
   #admit(resolve: () => void): void {
     resolve();
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#due -= 1;
-    else this.#clock.soon(() => this.#admit(next));
+    const next = this.#waiters.shift();
+    if (next === undefined) this.#scheduled -= 1;
+    else this.#clock.defer(() => this.#admit(next));
   }
 }

@@ -11,20 +11,20 @@ import {
   encodeFields,
   fieldsOf,
   idOf,
+  integerOf,
   optionalOf,
   sha256Field,
   sha256Of,
   textOf,
   uuidField,
-  wholeOf,
 } from "./fields.ts";
-import { accessKeyKey, provingKeyKey } from "./keys.ts";
+import { accessKeyKey, keyBySecretKey } from "./keys.ts";
 import { maxLabelLength } from "./limits.ts";
 import { maxNameBytes } from "./names.ts";
-import { OptionalFields, openFieldsOf } from "./optional-fields.ts";
-import { Remembered } from "./remembered.ts";
+import { fieldsWithExtrasOf, OptionalFields } from "./optional-fields.ts";
+import { DecodeCache } from "./remembered.ts";
 import { sealedSecretOf } from "./row-codec.ts";
-import type { SecretMark } from "./secret-mark.ts";
+import type { SecretFingerprint } from "./secret-mark.ts";
 import type { CatalogView, WallMs } from "./types.ts";
 
 /** What a key may do with files, each also what those before it may. `add` is for new names only. */
@@ -52,38 +52,42 @@ export interface AccessKey {
 }
 
 /** Whether it may do all that the client may, and so also make keys. */
-export function isWhole({ can, folder, endsAt }: Pick<AccessKey, "can" | "folder" | "endsAt">): boolean {
+export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "folder" | "endsAt">): boolean {
   return can === "write" && folder === "" && endsAt === undefined;
 }
 
 const extras = new OptionalFields<Pick<AccessKey, "usedAt">>({
-  usedAt: { number: 1, level: 3, write: (value) => value, read: wholeOf },
+  usedAt: { number: 1, level: 3, write: (value) => value, read: integerOf },
 });
-const remembered = new Remembered<AccessKey>();
+const decodeCache = new DecodeCache<AccessKey>();
 
 export function readAccessKey(view: CatalogView, keyId: KeyId): AccessKey | undefined {
   const value = view.get(accessKeyKey(keyId));
-  return value === undefined ? undefined : remembered.of(value, () => decodeAccessKey(keyId, value));
+  return value === undefined ? undefined : decodeCache.getOrDecode(value, () => decodeAccessKey(keyId, value));
 }
 
 /** The client's key with this secret. */
-export function readProvingKey(view: CatalogView, clientId: ClientId, mark: SecretMark): AccessKey | undefined {
-  const value = view.get(provingKeyKey(clientId, mark));
+export function readKeyBySecret(
+  view: CatalogView,
+  clientId: ClientId,
+  fingerprint: SecretFingerprint,
+): AccessKey | undefined {
+  const value = view.get(keyBySecretKey(clientId, fingerprint));
   return value === undefined ? undefined : readAccessKey(view, decodeKeyId(value));
 }
 
 export function encodeAccessKey(key: AccessKey): Uint8Array {
   const { clientId, secretHash, label, can, folder, endsAt, createdAt, sealedSecret } = key;
   const ids = [uuidField(clientId), sha256Field(secretHash)];
-  const terms = [label, rights.indexOf(can), folder, endsAt, createdAt, sealedSecret];
-  return encodeFields(extras.appendTo([...ids, ...terms], key));
+  const settings = [label, rights.indexOf(can), folder, endsAt, createdAt, sealedSecret];
+  return encodeFields(extras.appendTo([...ids, ...settings], key));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeAccessKey(keyId: KeyId, value: Uint8Array): AccessKey {
   return decodeFields(value, "catalog-damaged", `the key ${keyId}`, (fields) => {
-    const all = openFieldsOf(fields, 8);
-    const [clientId, secretHash, label, can, folder, endsAt, createdAt, sealedSecret] = all;
+    const values = fieldsWithExtrasOf(fields, 8);
+    const [clientId, secretHash, label, can, folder, endsAt, createdAt, sealedSecret] = values;
     return {
       keyId,
       clientId: idOf(clientId),
@@ -91,10 +95,10 @@ export function decodeAccessKey(keyId: KeyId, value: Uint8Array): AccessKey {
       label: optionalOf(label, (text) => textOf(text, maxLabelLength)),
       can: choiceOf(can, rights),
       folder: textOf(folder, maxNameBytes),
-      endsAt: optionalOf(endsAt, wholeOf),
-      createdAt: wholeOf(createdAt),
+      endsAt: optionalOf(endsAt, integerOf),
+      createdAt: integerOf(createdAt),
       sealedSecret: optionalOf(sealedSecret, sealedSecretOf),
-      ...extras.readBehind(all[8], {}),
+      ...extras.readTrailing(values[8], {}),
     };
   });
 }

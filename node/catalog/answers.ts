@@ -6,7 +6,7 @@
  */
 import type { LogIndex } from "../base/ids.ts";
 import { type FileAttributes, hasOnly, recordAttributes, withAttributes } from "./attributes.ts";
-import { batchAnswerFields } from "./batch-answers.ts";
+import { batchResponseFields } from "./batch-answers.ts";
 import {
   choiceOf,
   decodeFields,
@@ -14,46 +14,49 @@ import {
   encodeFieldsBefore,
   type Fields,
   fieldsOf,
+  integerOf,
   textOf,
-  wholeOf,
 } from "./fields.ts";
-import { findAnswer } from "./journal/answer-rows.ts";
+import { findStoredResponse } from "./journal/answer-rows.ts";
 import { fileOf } from "./row-codec.ts";
 import type { CatalogView, DepositOutcome, FileRecord, Outcome, RefusalCode } from "./types.ts";
 
 /** The final answer to a command. */
-export type Answer = Extract<Outcome, { readonly type: "done" | "deposited" | "edited" }> | Refused;
-type BatchAnswer = Extract<Outcome, { readonly type: "batch" }>;
+export type FinalOutcome = Extract<Outcome, { readonly type: "done" | "deposited" | "edited" }> | Refused;
+type BatchOutcome = Extract<Outcome, { readonly type: "batch" }>;
 type Refused = Extract<Outcome, { readonly type: "refused" }>;
 
-const answerTypes: readonly Answer["type"][] = ["done", "deposited", "edited", "refused"];
-const keptTypes: readonly (Answer | BatchAnswer)["type"][] = [...answerTypes, "batch"];
+const finalTypes: readonly FinalOutcome["type"][] = ["done", "deposited", "edited", "refused"];
+const storedTypes: readonly (FinalOutcome | BatchOutcome)["type"][] = [...finalTypes, "batch"];
 /** Refusals that depend on the request, and not on the state of the group. */
 const finalRefusals: readonly RefusalCode[] = ["precondition-failed", "file-not-found"];
 const depositOutcomes: readonly DepositOutcome[] = ["created", "replaced", "replicas-changed", "unchanged"];
 
-export function isAnswer(outcome: Outcome): outcome is Answer | BatchAnswer {
+export function isFinalOutcome(outcome: Outcome): outcome is FinalOutcome | BatchOutcome {
   return outcome.type === "refused" ? finalRefusals.includes(outcome.code) : outcome.type !== "bytes-needed";
 }
 
 /** `rowOf` is `encodeFile`, or gives the same in less time. */
-export function encodeAnswer(
+export function encodeStoredResponse(
   index: LogIndex,
-  answer: Answer | BatchAnswer,
+  outcome: FinalOutcome | BatchOutcome,
   rowOf: (record: FileRecord) => Uint8Array,
 ): Uint8Array {
-  const type = keptTypes.indexOf(answer.type);
-  switch (answer.type) {
+  const type = storedTypes.indexOf(outcome.type);
+  switch (outcome.type) {
     case "done":
       return encodeFields([index, type]);
     case "deposited":
-      return encodeFieldsBefore([index, type, depositOutcomes.indexOf(answer.how)], rowOf(told(answer.record)));
+      return encodeFieldsBefore(
+        [index, type, depositOutcomes.indexOf(outcome.how)],
+        rowOf(trimForResponse(outcome.record)),
+      );
     case "edited":
-      return encodeFieldsBefore([index, type], rowOf(told(answer.record)));
+      return encodeFieldsBefore([index, type], rowOf(trimForResponse(outcome.record)));
     case "refused":
-      return encodeFields([index, type, finalRefusals.indexOf(answer.code), answer.detail]);
+      return encodeFields([index, type, finalRefusals.indexOf(outcome.code), outcome.detail]);
     case "batch":
-      return encodeFields([index, type, batchAnswerFields(answer.results)]);
+      return encodeFields([index, type, batchResponseFields(outcome.results)]);
   }
 }
 
@@ -61,42 +64,43 @@ export function encodeAnswer(
  * The fields that doors answer. Others, such as the sizes of 10,000 parts, would make each answer as large as the
  * file's own row.
  */
-const toldAttributes: readonly (keyof FileAttributes)[] = ["s3Tag", "checksum", ...recordAttributes];
+const responseAttributes: readonly (keyof FileAttributes)[] = ["s3Tag", "checksum", ...recordAttributes];
 
-function told(record: FileRecord): FileRecord {
+function trimForResponse(record: FileRecord): FileRecord {
   const { attributes } = record;
-  if (attributes === undefined || hasOnly(attributes, toldAttributes)) return record;
-  const told = Object.fromEntries(toldAttributes.map((name) => [name, attributes[name]]));
-  return { ...record, attributes: withAttributes(undefined, told) };
+  if (attributes === undefined || hasOnly(attributes, responseAttributes)) return record;
+  const kept = Object.fromEntries(responseAttributes.map((name) => [name, attributes[name]]));
+  return { ...record, attributes: withAttributes(undefined, kept) };
 }
 
 /**
  * The answer to the command at `index` on this file; undefined if it was not kept. @throws {DepositoError}
  * `catalog-damaged`
  */
-export function readAnswer(
+export function readStoredResponse(
   view: CatalogView,
   index: LogIndex,
   { clientId, name }: Pick<FileRecord, "clientId" | "name">,
-): Answer | undefined {
-  const value = findAnswer(view, index);
+): FinalOutcome | undefined {
+  const value = findStoredResponse(view, index);
   if (value === undefined) return undefined;
-  return decodeFields(value, "catalog-damaged", "an answer", ([at, type, ...fields]) =>
-    wholeOf(at) === index
-      ? answerOf(choiceOf(type, answerTypes), fields, (record) => fileOf(clientId, name, record))
+  return decodeFields(value, "catalog-damaged", "an answer", ([storedIndex, type, ...fields]) =>
+    integerOf(storedIndex) === index
+      ? outcomeOf(choiceOf(type, finalTypes), fields, (record) => fileOf(clientId, name, record))
       : undefined,
   );
 }
 
 /** Whether the command at `index` was done, and has kept that answer. @throws {DepositoError} `catalog-damaged` */
 export function wasDone(view: CatalogView, index: LogIndex): boolean {
-  const value = findAnswer(view, index);
+  const value = findStoredResponse(view, index);
   if (value === undefined) return false;
-  const isDone = ([at, type]: Fields) => wholeOf(at) === index && choiceOf(type, keptTypes) === "done";
+  const isDone = ([storedIndex, type]: Fields) =>
+    integerOf(storedIndex) === index && choiceOf(type, storedTypes) === "done";
   return decodeFields(value, "catalog-damaged", "an answer", isDone);
 }
 
-function answerOf(type: Answer["type"], fields: Fields, recordOf: (value: unknown) => FileRecord): Answer {
+function outcomeOf(type: FinalOutcome["type"], fields: Fields, recordOf: (value: unknown) => FileRecord): FinalOutcome {
   switch (type) {
     case "done":
       fieldsOf(fields, 0);

@@ -22,7 +22,7 @@ import { type CatalogMeta, metaWrite } from "./meta.ts";
 import type { ChangedRow } from "./overlay.ts";
 import { refuseExpired } from "./recent-commands.ts";
 import { readClient, readMembers } from "./tables.ts";
-import { addFileTotals, addNodeTotals, addToClient, formerAfter } from "./totals.ts";
+import { addFileTotals, addNodeTotals, addToClient, noncurrentAfter } from "./totals.ts";
 import type { CatalogView, ClientTotals, MemberRecord, Outcome, TaskRow, Write } from "./types.ts";
 
 export { foundingWrites, restoredWrites } from "./founding.ts";
@@ -64,12 +64,12 @@ export function applyEntries(
   entries: readonly Entry[],
   windowEntries = commandWindowEntries,
 ): AppliedEntries {
-  const batch = new Batch(view, meta, windowEntries);
+  const batch = new ApplyBatch(view, meta, windowEntries);
   for (const entry of entries) batch.apply(entry);
   return batch.finish();
 }
 
-class Batch {
+class ApplyBatch {
   readonly #draft: Draft;
   readonly #journal: Journal;
   readonly #results: CommandResult[] = [];
@@ -107,15 +107,15 @@ class Batch {
   finish(): AppliedEntries {
     const draft = this.#draft;
     this.#journal.flush();
-    const { files, former, nodes, clients } = draft.counts;
-    for (const [clientId, change] of clients) countClient(draft, clientId, change);
+    const { files, noncurrent, nodes, clients } = draft.totalsDelta;
+    for (const [clientId, change] of clients) updateClientTotals(draft, clientId, change);
     const changes = draft.changes();
     const { totals: before } = this.#before;
     const meta: CatalogMeta = {
       ...this.#before,
       applied: this.#applied,
       configuration: this.#configuration,
-      totals: Object.assign(addFileTotals(before, files, 1), formerAfter(before.former, former), {
+      totals: Object.assign(addFileTotals(before, files, 1), noncurrentAfter(before.noncurrent, noncurrent), {
         nodes: addNodeTotals(before.nodes, nodes),
       }),
       digest: digestAfter(this.#before, changes),
@@ -136,12 +136,12 @@ class Batch {
   #outcomeOf(index: LogIndex, proposal: EncodedProposal): Outcome {
     const expired = refuseExpired(proposal, index, this.#windowEntries);
     if (expired !== undefined) return expired;
-    const { outcome, answer } = decideEncoded(
+    const { outcome, response } = decideEncoded(
       this.#draft,
       { index, configuration: this.#configuration },
       proposal.fields,
     );
-    this.#journal.add({ index, id: proposal.id }, answer);
+    this.#journal.add({ index, id: proposal.id }, response);
     return outcome;
   }
 }
@@ -150,7 +150,7 @@ function writeOf({ key, text, before, value }: ChangedRow & Write): Write {
   return { key, text, value, isNew: before === undefined };
 }
 
-function countClient(draft: Draft, clientId: ClientId, change: ClientTotals): void {
+function updateClientTotals(draft: Draft, clientId: ClientId, change: ClientTotals): void {
   const client = readClient(draft, clientId);
   invariant(client !== undefined, () => `files changed, but their client ${clientId} is unknown`);
   draft.putClient({ ...client, ...addToClient(client, change, 1) });

@@ -4,27 +4,27 @@
  *   quota ──► what becomes of the version that it replaces ──► replica count, default retention, version id, ACL ──► its row
  */
 import { type ClientId, type ReplicaCount, version } from "../base/ids.ts";
-import { type FileAttributes, lastMs, withAttributes } from "./attributes.ts";
+import { type FileAttributes, maxDateMs, withAttributes } from "./attributes.ts";
 import type { Draft } from "./draft.ts";
-import { countOf, type StandingCount, type StandingTerms } from "./file-terms.ts";
+import { pickReplicaCount, type StoredMetadata, type StoredReplicaCount } from "./file-terms.ts";
 import { rulesOfClient } from "./folders/lookup.ts";
-import { noteArrival } from "./folders/write.ts";
+import { cancelBucketDeletion } from "./folders/write.ts";
 import { isS3Version, namedAtOf } from "./history/entries.ts";
 import {
-  addMarker,
-  addMove,
+  addDeleteMarker,
+  addMoveEvent,
   asNoncurrent,
+  displaceNullVersion,
   inheritedNamedAt,
   type NameChange,
-  retire,
-  vacateNull,
+  retireVersion,
 } from "./history/write.ts";
 import { countPresent } from "./holders.ts";
 import { type CommandTime, refuseShorterLock } from "./locks.ts";
-import { type FileName, nameBefore } from "./names.ts";
+import { type FileName, originalName } from "./names.ts";
 import { refuse } from "./preconditions.ts";
-import { defaultCount } from "./replica-count.ts";
-import { type Rules, usualCount } from "./rules.ts";
+import { cappedReplicaCount } from "./replica-count.ts";
+import { defaultReplicaCount, type Rules } from "./rules.ts";
 import { readClient, readFile } from "./tables.ts";
 import { addToClient, noClientTotals } from "./totals.ts";
 import type {
@@ -40,7 +40,7 @@ import type {
 } from "./types.ts";
 import { epochForAcl } from "./visibility.ts";
 
-export interface Arrival extends NameChange {
+export interface WriteTarget extends NameChange {
   readonly client: ClientRecord | undefined;
   readonly actor: Actor;
   /** The current version, which it replaces. */
@@ -48,7 +48,7 @@ export interface Arrival extends NameChange {
 }
 
 /** What arrives. */
-export interface Incoming {
+export interface IncomingBytes {
   readonly sizeBytes: number;
   /** The version whose bytes move here; undefined for new bytes. */
   readonly source?: FileRecord | undefined;
@@ -56,17 +56,17 @@ export interface Incoming {
   readonly partsBytes?: number | undefined;
 }
 
-interface ArrivingCommand extends CommandTime {
+interface WriteCommand extends CommandTime {
   readonly clientId: ClientId;
   readonly isRevert?: true | undefined;
 }
 
-export function arrivalAt(
+export function writeTargetOf(
   view: CatalogView,
   { index, actor }: FileContext,
-  command: ArrivingCommand,
+  command: WriteCommand,
   name: FileName,
-): Arrival {
+): WriteTarget {
   const { clientId } = command;
   const client = readClient(view, clientId);
   const rules = rulesOfClient(view, client, name);
@@ -84,22 +84,23 @@ export function arrivalAt(
   };
 }
 
-/** `uncounted`: what the client's row lacks of the commands that were decided since it was written. */
-export function refuseArrival(
-  arrival: Arrival,
-  incoming: Incoming,
-  uncounted: ClientTotals = noClientTotals,
+/** `pendingTotals`: what the client's row lacks of the commands that were decided since it was written. */
+export function refuseOverQuota(
+  target: WriteTarget,
+  incoming: IncomingBytes,
+  pendingTotals: ClientTotals = noClientTotals,
 ): Outcome | undefined {
-  const { client, current, actor } = arrival;
+  const { client, current, actor } = target;
   if (client?.quotaBytes === undefined) return undefined;
-  const { bytes, former, versionBytes = 0 } = addToClient(client, uncounted, 1);
+  const { bytes, noncurrent, versionBytes = 0 } = addToClient(client, pendingTotals, 1);
   // The undo history is evicted to make room, but never for a limited key.
-  const counts = (file: FileRecord | undefined) =>
+  const countsTowardsQuota = (file: FileRecord | undefined) =>
     file !== undefined && (actor.isLimited || file.ended === undefined || isS3Version(file));
-  const historyBytes = actor.isLimited ? (former?.bytes ?? 0) : versionBytes;
+  const historyBytes = actor.isLimited ? (noncurrent?.bytes ?? 0) : versionBytes;
   const freedBytes =
-    current === undefined || counts(asNoncurrent(arrival, current, "replaced")) ? 0 : current.blob.sizeBytes;
-  const addedBytes = (counts(incoming.source) ? 0 : incoming.sizeBytes) - freedBytes - (incoming.partsBytes ?? 0);
+    current === undefined || countsTowardsQuota(asNoncurrent(target, current, "replaced")) ? 0 : current.blob.sizeBytes;
+  const addedBytes =
+    (countsTowardsQuota(incoming.source) ? 0 : incoming.sizeBytes) - freedBytes - (incoming.partsBytes ?? 0);
   // What takes no more room is accepted also where the quota was lowered since.
   if (addedBytes <= 0 || bytes + historyBytes + addedBytes <= client.quotaBytes) return undefined;
   const used = `the client may store ${client.quotaBytes} bytes, and has ${bytes - freedBytes} besides this file`;
@@ -113,10 +114,10 @@ export function refuseArrival(
 }
 
 /** A revert loses nothing. */
-export function refuseLoss(arrival: Arrival): Outcome | undefined {
-  const { current, name } = arrival;
+export function refuseLossyRevert(target: WriteTarget): Outcome | undefined {
+  const { current, name } = target;
   if (current === undefined || countPresent(current.holders) === 0) return undefined;
-  if (asNoncurrent(arrival, current, "replaced") !== undefined) return undefined;
+  if (asNoncurrent(target, current, "replaced") !== undefined) return undefined;
   return refuse(
     "precondition-failed",
     `no versions of ${name} are kept, so its current bytes would be lost: set a rule first`,
@@ -124,42 +125,42 @@ export function refuseLoss(arrival: Arrival): Outcome | undefined {
 }
 
 /** The replica count of what arrives without asking for one. `before`: the file whose count it keeps where no rule gives one. */
-export function countOnArrival(
-  { rules }: Pick<Arrival, "rules">,
+export function initialReplicaCount(
+  { rules }: Pick<WriteTarget, "rules">,
   before: FileRecord | undefined,
   defaultReplicas: ReplicaCount,
   members: readonly MemberRecord[],
-): StandingCount {
-  const usual = usualCount(rules, before, defaultReplicas);
+): StoredReplicaCount {
+  const defaultValue = defaultReplicaCount(rules, before, defaultReplicas);
   // That count may be from a time with more nodes, which come back.
-  if (usual === before?.replicas) return countOf(before);
-  return { replicas: defaultCount(usual, members), hasUsualCount: true };
+  if (defaultValue === before?.replicas) return pickReplicaCount(before);
+  return { replicas: cappedReplicaCount(defaultValue, members), hasDefaultCount: true };
 }
 
 /** Whether a moved file keeps its count. One that nobody asked for may come from `later`, and the file's age starts again. */
 export function keepsCountOnMove(source: FileRecord, from: Rules, to: Rules): boolean {
-  if (source.hasUsualCount !== true) return true;
+  if (source.hasDefaultCount !== true) return true;
   return from.replicas === to.replicas && from.later === undefined && to.later === undefined;
 }
 
 /** What arrives, as far as its command decides it. `attributes.isPublic` means that it shall be public here. */
-export type Content = StandingTerms & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
+export type NewVersion = StoredMetadata & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
 
 /**
  * Makes the content the current version of its name. `source`: the version that moves here; if the content has another blob, that
  * is its copy, and its own name is deleted. `requested`: the attributes that the command itself names.
  */
-export function arrive(
+export function makeCurrent(
   draft: Draft,
-  arrival: Arrival,
-  content: Content,
+  target: WriteTarget,
+  content: NewVersion,
   { source, requested }: { readonly source?: FileRecord | undefined; readonly requested: FileAttributes | undefined },
 ): FileRecord {
-  const { index, clientId, name, rules, time, current } = arrival;
+  const { index, clientId, name, rules, time, current } = target;
   const at = Math.max(time.at, current?.updatedAt ?? 0, source?.updatedAt ?? 0);
   const { createdAt = current?.createdAt ?? time.at, attributes: given } = content;
   const namedAt =
-    inheritedNamedAt(draft, arrival) ??
+    inheritedNamedAt(draft, target) ??
     (current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current));
   const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time) : given;
   const { blob, holders, replicas, contentType } = content;
@@ -174,16 +175,16 @@ export function arrive(
     updatedAt: at,
     holders,
   };
-  if (content.hasUsualCount === true) record.hasUsualCount = true;
+  if (content.hasDefaultCount === true) record.hasDefaultCount = true;
   if (attributes !== undefined) record.attributes = attributes;
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (rules.s3Versions === "enabled") record.s3Version = "own";
   if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
-  if (current !== undefined) retire(draft, arrival, current, asNoncurrent(arrival, current, "replaced"));
+  if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
   draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
-  if (record.s3Version === undefined) vacateNull(draft, arrival);
-  if (source !== undefined) leave(draft, arrival, source, record);
-  if (arrival.client?.folders !== undefined) noteArrival(draft, index, clientId, name);
+  if (record.s3Version === undefined) displaceNullVersion(draft, target);
+  if (source !== undefined) recordMoveFromSource(draft, target, source, record);
+  if (target.client?.folders !== undefined) cancelBucketDeletion(draft, index, clientId, name);
   return record;
 }
 
@@ -192,15 +193,15 @@ function isSameBlob(source: FileRecord | undefined, { blob }: FileRecord): boole
 }
 
 /** Records in the history of the source's name where it went, or that it was deleted there. */
-function leave(draft: Draft, arrival: Arrival, source: FileRecord, record: FileRecord): void {
-  const name = nameBefore(source.name) ?? source.name;
-  const change = { ...arrival, name, rules: rulesOfClient(draft, arrival.client, name) };
+function recordMoveFromSource(draft: Draft, target: WriteTarget, source: FileRecord, record: FileRecord): void {
+  const name = originalName(source.name) ?? source.name;
+  const change = { ...target, name, rules: rulesOfClient(draft, target.client, name) };
   const isMoved = isSameBlob(source, record);
-  if (isMoved) addMove(draft, change, source, record);
-  else retire(draft, change, source, asNoncurrent(change, source, "removed"));
+  if (isMoved) addMoveEvent(draft, change, source, record);
+  else retireVersion(draft, change, source, asNoncurrent(change, source, "removed"));
   if (source.ended !== undefined) return;
-  const marker = addMarker(draft, change, source, isMoved ? record.name : undefined);
-  if (marker?.s3Version !== undefined) noteArrival(draft, change.index, change.clientId, name);
+  const marker = addDeleteMarker(draft, change, source, isMoved ? record.name : undefined);
+  if (marker?.s3Version !== undefined) cancelBucketDeletion(draft, change.index, change.clientId, name);
 }
 
 /** The default retention of a bucket shortens none that came with the file. */
@@ -210,7 +211,7 @@ function withDefaultRetention(
   time: CommandTime,
 ): FileAttributes | undefined {
   if (retention === undefined) return attributes;
-  const locked = { retention: { mode: retention.mode, until: Math.min(time.at + retention.forMs, lastMs) } };
+  const locked = { retention: { mode: retention.mode, until: Math.min(time.at + retention.forMs, maxDateMs) } };
   return refuseShorterLock({ attributes }, locked, time) === undefined
     ? withAttributes(attributes, locked)
     : attributes;

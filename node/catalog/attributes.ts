@@ -1,7 +1,7 @@
 /** Attributes that a client stores with a file, besides its media type. */
 import { isDeepStrictEqual } from "node:util";
-import { choiceOf, type Fields, fieldsOf, listOf, malformed, textOf, truthOf, wholeOf } from "./fields.ts";
-import { choice, rowOf, same } from "./layouts.ts";
+import { booleanOf, choiceOf, type Fields, fieldsOf, integerOf, listOf, malformed, textOf } from "./fields.ts";
+import { choice, rowOf, verbatim } from "./layouts.ts";
 import { maxAttributeLength, maxFileParts } from "./limits.ts";
 import { OptionalFields } from "./optional-fields.ts";
 
@@ -46,7 +46,7 @@ export interface Retention {
   readonly until: number;
 }
 /** The last moment that has a date. */
-export const lastMs = 8.64e15;
+export const maxDateMs = 8.64e15;
 /** Who may do everything can shorten the first one. */
 export const retentionModes = ["governance", "compliance"] as const;
 
@@ -77,16 +77,16 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
   contentEncoding: text(6, 2),
   contentLanguage: text(7, 2),
   expires: text(8, 2),
-  metadata: table(9, 2),
-  tags: table(10, 2),
+  metadata: stringMap(9, 2),
+  tags: stringMap(10, 2),
   // As a number, for it takes a third of the room.
   sourceModifiedAt: { number: 11, level: 3, write: timeField, read: timeOf },
   sourceMode: text(12, 3),
   partChecksums: text(13, 2),
   description: text(14, 3),
-  isPublic: { number: 15, level: 3, write: (value) => value, read: truthOf },
-  retention: { number: 16, level: 3, ...rowOf<Retention>({ mode: choice(retentionModes), until: same(untilOf) }) },
-  isHeld: { number: 17, level: 3, write: (value) => value, read: truthOf },
+  isPublic: { number: 15, level: 3, write: (value) => value, read: booleanOf },
+  retention: { number: 16, level: 3, ...rowOf<Retention>({ mode: choice(retentionModes), until: verbatim(untilOf) }) },
+  isHeld: { number: 17, level: 3, write: (value) => value, read: booleanOf },
 });
 
 /** Those that the file's record itself shows, in lists and in the answers to repeated requests, too. */
@@ -104,41 +104,47 @@ export function attributesOf(value: unknown): FileAttributes {
   return fileAttributes.readList(value);
 }
 
-/** `former` with `changes`, without empty attributes; undefined if none are left. */
+/** `previous` with `changes`, without empty attributes; undefined if none are left. */
 export function withAttributes(
-  former: FileAttributes | undefined,
+  previous: FileAttributes | undefined,
   changes: FileAttributes | undefined,
 ): FileAttributes | undefined {
-  if (changes === undefined) return former;
-  const all: Record<string, unknown> = former === undefined ? { ...changes } : { ...former, ...changes };
-  const names = Object.keys(all);
-  const kept = names.filter((name) => !isEmpty(all[name]));
+  if (changes === undefined) return previous;
+  const merged: Record<string, unknown> = previous === undefined ? { ...changes } : { ...previous, ...changes };
+  const names = Object.keys(merged);
+  const kept = names.filter((name) => !isEmpty(merged[name]));
   if (kept.length === 0) return undefined;
-  return kept.length === names.length ? all : Object.fromEntries(kept.map((name) => [name, all[name]]));
+  return kept.length === names.length ? merged : Object.fromEntries(kept.map((name) => [name, merged[name]]));
 }
 
 /** Whether there are attributes, all of them among `names`, and none empty. */
 export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileAttributes)[]): boolean {
-  const own = Object.keys(attributes) as (keyof FileAttributes)[];
-  return own.length > 0 && own.every((name) => names.includes(name) && !isEmpty(attributes[name]));
+  const present = Object.keys(attributes) as (keyof FileAttributes)[];
+  return present.length > 0 && present.every((name) => names.includes(name) && !isEmpty(attributes[name]));
 }
 
 /**
  * Without what a group of this level does not know and need not keep: removals of what none of its files has, and what is said of
  * the client's own file, which nodes of an older release pass over, too.
  */
-export function withoutNeedless(changes: FileAttributes, level: number): FileAttributes {
+export function withoutUnsupported(changes: FileAttributes, level: number): FileAttributes {
   const isKept = ([name, value]: readonly [string, unknown]) =>
     fileAttributes.levelOf({ [name]: value }) <= level || !(isEmpty(value) || name.startsWith("source"));
   return Object.fromEntries(Object.entries(changes).filter(isKept));
 }
 
-const managed: readonly (keyof FileAttributes)[] = ["tags", "isPublic", "retention", "isHeld", ...recordAttributes];
+const managementAttributes: readonly (keyof FileAttributes)[] = [
+  "tags",
+  "isPublic",
+  "retention",
+  "isHeld",
+  ...recordAttributes,
+];
 
 /** Whether readers of the file get the same. What is for those who manage files does not matter. */
-export function readsAlike(one: FileAttributes | undefined, other: FileAttributes | undefined): boolean {
-  const others = Object.fromEntries(managed.map((name) => [name, undefined]));
-  return isDeepStrictEqual({ ...one, ...others }, { ...other, ...others });
+export function isSameForReaders(one: FileAttributes | undefined, other: FileAttributes | undefined): boolean {
+  const blanked = Object.fromEntries(managementAttributes.map((name) => [name, undefined]));
+  return isDeepStrictEqual({ ...one, ...blanked }, { ...other, ...blanked });
 }
 
 function isEmpty(value: unknown): boolean {
@@ -157,13 +163,13 @@ function text(number: number, level: number) {
 }
 
 /** A table as names and values in turn, because the encoding of a map would depend on the decoder. */
-function table(number: number, level: number) {
+function stringMap(number: number, level: number) {
   return {
     number,
     level,
     write: (entries: Readonly<Record<string, string>>) => Object.entries(entries).flat(),
     read: (value: unknown): Readonly<Record<string, string>> => {
-      const flat = listOf(value).map((each) => textOf(each, maxAttributeLength));
+      const flat = listOf(value).map((item) => textOf(item, maxAttributeLength));
       const entries = Object.fromEntries(pairsOf(flat));
       if (Object.keys(entries).length * 2 !== flat.length) throw malformed("distinct names with their values", value);
       return entries;
@@ -183,7 +189,7 @@ function runsOf(sizes: readonly number[]): readonly number[] {
 
 function partSizesOf(value: unknown): readonly number[] {
   const sizes: number[] = [];
-  for (const [size = 0, count = 0] of pairsOf(listOf(value).map(wholeOf))) {
+  for (const [size = 0, count = 0] of pairsOf(listOf(value).map(integerOf))) {
     if (count === 0 || size === sizes.at(-1) || sizes.length + count > maxFileParts)
       throw malformed(`the sizes of at most ${maxFileParts} parts`, value);
     sizes.push(...Array.from({ length: count }, () => size));
@@ -192,10 +198,10 @@ function partSizesOf(value: unknown): readonly number[] {
 }
 
 function pairsOf<T>(flat: readonly T[]): [T, T][] {
-  return flat.flatMap((first, at) => {
-    if (at % 2 === 1) return [];
-    if (at + 1 === flat.length) throw malformed("pairs", flat);
-    return [[first, flat[at + 1] as T]];
+  return flat.flatMap((first, index) => {
+    if (index % 2 === 1) return [];
+    if (index + 1 === flat.length) throw malformed("pairs", flat);
+    return [[first, flat[index + 1] as T]];
   });
 }
 
@@ -209,8 +215,8 @@ function checksumOf(value: unknown): Checksum {
 }
 
 function untilOf(value: unknown): number {
-  const until = wholeOf(value);
-  if (until > lastMs) throw malformed("a time", value);
+  const until = integerOf(value);
+  if (until > maxDateMs) throw malformed("a time", value);
   return until;
 }
 

@@ -11,13 +11,13 @@ import { maxProposalBytes } from "./limits.ts";
 import type { Command, Proposal } from "./types.ts";
 
 // Whether a node may be removed depends on which others take replicas: so a drain decides with. Behind another level not all can be read here.
-const changingTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(
+const membershipTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(
   (type) => commandTypes.indexOf(type),
 );
 /** The 16 bytes of the id, with their two bytes of length. */
 const idBytes = 18;
 /** How msgpack begins an array of more than 15 elements: with this byte, and two for how many there are. */
-const longArray = 0xdc;
+const array16Tag = 0xdc;
 /** How msgpack writes whole numbers that do not fit into one byte: the first byte, and how many there are with it. */
 const numberBytes: ReadonlyMap<number, number> = new Map([
   [0xcc, 2],
@@ -98,18 +98,18 @@ export function proposalOf([id, basis, type, ...rest]: Fields): Proposal {
  * its first bytes, because every entry is checked. Also true for bytes that `encodeProposal` never writes.
  */
 export function mayChangeMembers(bytes: Uint8Array): boolean {
-  const idAt = bytes[0] === longArray ? 3 : 1;
-  const basisAt = idAt + idBytes;
-  const basis = bytes[basisAt] ?? 0;
+  const idOffset = bytes[0] === array16Tag ? 3 : 1;
+  const basisOffset = idOffset + idBytes;
+  const basis = bytes[basisOffset] ?? 0;
   const basisBytes = basis < 0x80 ? 1 : numberBytes.get(basis);
-  const type = bytes[basisAt + (basisBytes ?? bytes.length)];
-  const isAsEncoded = bytes[idAt] === 0xc4 && bytes[idAt + 1] === 16 && type !== undefined && type < 0x80;
+  const type = bytes[basisOffset + (basisBytes ?? bytes.length)];
+  const isAsEncoded = bytes[idOffset] === 0xc4 && bytes[idOffset + 1] === 16 && type !== undefined && type < 0x80;
   if (!isAsEncoded || commandTypes[type] === undefined) return true;
-  return changingTypes.includes(type);
+  return membershipTypes.includes(type);
 }
 
 /** What is wrong with proposals of a peer: an entry that does not decode could never be applied, by any node. */
-export function problemOfProposals(proposals: readonly Uint8Array[]): string | undefined {
+export function validateProposals(proposals: readonly Uint8Array[]): string | undefined {
   try {
     for (const proposal of proposals) decodeProposal(proposal);
     return undefined;

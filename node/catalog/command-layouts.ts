@@ -7,10 +7,10 @@ import {
   distinctOf,
   type Fields,
   fieldsOf,
+  flagOf,
   idOf,
   listOf,
   malformed,
-  markOf,
   replicaCountOf,
   sha256Field,
   sha256Of,
@@ -21,32 +21,32 @@ import {
 import { bucketChangeField, bucketSettingsField } from "./folders/folder.ts";
 import { entryRefField } from "./history/entries.ts";
 import {
+  bool,
   choice,
   columnsOf,
   distinctNodes,
   type Field,
+  integer,
   type Layout,
   logIndex,
-  many,
   node,
   optional,
   readRow,
+  repeated,
   rowOf,
-  same,
   staged,
-  truth,
-  whole,
+  verbatim,
   writeRow,
 } from "./layouts.ts";
 import { firstLevel } from "./level.ts";
 import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } from "./limits.ts";
-import { memberFactsFields, memberFactsOf } from "./member-codec.ts";
+import { memberInfoFields, memberInfoOf } from "./member-codec.ts";
 import { type FileName, levelOfName, maxNameBytes } from "./names.ts";
-import { type Definitions, OptionalFields, openFieldsOf } from "./optional-fields.ts";
-import { changedTerms, publicNameOf } from "./publications.ts";
+import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "./optional-fields.ts";
+import { publicationChangeFields, publicNameOf } from "./publications.ts";
 import { fileNameOf, sealedSecretOf } from "./row-codec.ts";
-import { changedKinds, rulesField } from "./rules.ts";
-import { provenBy } from "./secret-mark.ts";
+import { ruleChangeFields, rulesField } from "./rules.ts";
+import { provenByField } from "./secret-mark.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./types.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
@@ -58,18 +58,18 @@ type CommandLayout<C> = {
   readonly fields: Layout<Omit<C, "type" | keyof Extras<C>>>;
 } & (keyof Extras<C> extends never ? { readonly extras?: object } : { readonly extras: Definitions<Extras<C>> });
 
-const text = (maxLength: number): Field<string> => same((value) => textOf(value, maxLength));
-const replicaCount = same(replicaCountOf);
-const at: Field<number> = { write: checkedAt, read: whole.read };
+const text = (maxLength: number): Field<string> => verbatim((value) => textOf(value, maxLength));
+const replicaCount = verbatim(replicaCountOf);
+const at: Field<number> = { write: checkedAt, read: integer.read };
 const life = logIndex;
 const ranking = distinctNodes;
 const clientId: Field<ClientId> = { write: uuidField, read: idOf };
 const blobId: Field<BlobId> = { write: uuidField, read: idOf };
 const sha256: Field<Sha256> = { write: sha256Field, read: sha256Of };
-const sealedSecret = same(sealedSecretOf);
+const sealedSecret = verbatim(sealedSecretOf);
 const label = text(maxLabelLength);
 const contentType = optional(text(maxContentTypeLength));
-const name: Field<FileName> = { ...same(fileNameOf), levelOf: levelOfName };
+const name: Field<FileName> = { ...verbatim(fileNameOf), levelOf: levelOfName };
 /** Without a layout, whose stores by name are slow: each deposit has several. */
 const copy: Field<Copy> = {
   write: (value) => [value.node, value.life, value.staged],
@@ -79,7 +79,7 @@ const copy: Field<Copy> = {
   },
 };
 const copies: Field<readonly Copy[]> = {
-  ...many(copy),
+  ...repeated(copy),
   read: (value) => distinctOf(value, copy.read, (of) => of.node),
 };
 
@@ -106,35 +106,38 @@ const report: Field<ReplicaReport> = {
   read: (value) => {
     const [tag, blob, number] = fieldsOf(value, 3);
     const type = choiceOf(tag, reportTypes);
-    const facts = { blobId: blobId.read(blob) };
-    if (type === "made") return { type, ...facts, staged: stagedOf(number) };
+    const common = { blobId: blobId.read(blob) };
+    if (type === "made") return { type, ...common, staged: stagedOf(number) };
     fieldsOf(number === null ? [] : [number], 0);
-    return { type, ...facts };
+    return { type, ...common };
   },
 };
 
-const mark = { write: (value: true) => value, read: markOf } as const;
+const flag = { write: (value: true) => value, read: flagOf } as const;
 const attributes = {
   level: (value: FileAttributes) => Math.max(2, fileAttributes.levelOf(value)),
   write: attributeFields,
   read: attributesOf,
 } as const;
-const completed = rowOf({ name, partsBytes: whole });
+const completed = rowOf({ name, partsBytes: integer });
 const file = { clientId, name };
 const blobOfFile = { ...file, blobId };
 const bucket = { clientId, folder: text(maxNameBytes) };
-const ofRequest = { keepsAnswer: { number: 1, level: 4, ...mark }, provenBy: { number: 2, ...provenBy } } as const;
-const byOperator = { keepsAnswer: { number: 1, level: 3, ...mark } } as const;
+const requestExtras = {
+  storesResponse: { number: 1, level: 4, ...flag },
+  provenBy: { number: 2, ...provenByField },
+} as const;
+const operatorExtras = { storesResponse: { number: 1, level: 3, ...flag } } as const;
 
 /** All changes of an entry give the version of that entry, which names one state of a file: so each file changes once. */
 const fileCommands: Field<readonly FileCommand[]> = {
-  write: (commands) => commands.map((command) => [fileTypes.indexOf(command.type), ...commandFields(command)]),
+  write: (commands) => commands.map((command) => [fileCommandTypes.indexOf(command.type), ...commandFields(command)]),
   read(value) {
-    const commands = listOf(value).map((each) => {
-      const [type, ...fields] = listOf(each);
-      return commandOf(choiceOf(type, fileTypes), fields) as FileCommand;
+    const commands = listOf(value).map((item) => {
+      const [type, ...fields] = listOf(item);
+      return commandOf(choiceOf(type, fileCommandTypes), fields) as FileCommand;
     });
-    const names = commands.flatMap(namesIn);
+    const names = commands.flatMap(namesChangedBy);
     if (commands.length === 0 || commands.length > maxBatchCommands || new Set(names).size !== names.length)
       throw malformed(`1 to ${maxBatchCommands} commands, each for files of its own`, value);
     return commands;
@@ -142,7 +145,7 @@ const fileCommands: Field<readonly FileCommand[]> = {
   levelOf: (commands) => Math.max(...commands.map(levelOfCommand)),
 };
 /** Those of a batch, by their numbers there. */
-export const fileTypes = [
+export const fileCommandTypes = [
   "deposit",
   "edit",
   "remove",
@@ -151,7 +154,7 @@ export const fileTypes = [
 ] as const satisfies readonly FileCommand["type"][];
 
 /** The names to which the command may add an entry, or whose file it may edit. */
-export function namesIn(command: FileCommand): readonly FileName[] {
+export function namesChangedBy(command: FileCommand): readonly FileName[] {
   if (command.type === "remove-entry") return [];
   const { newName } = command.type === "edit" ? command : {};
   return newName === undefined || newName === command.name ? [command.name] : [command.name, newName];
@@ -167,14 +170,14 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "rotate-secret": {
     level: 1,
     fields: { clientId, secretHash: sha256, at },
-    extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret }, provenBy: { number: 2, ...provenBy } },
+    extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret }, provenBy: { number: 2, ...provenByField } },
   },
   deposit: {
     level: 1,
     fields: {
       ...file,
       blobId: optional(blobId),
-      sizeBytes: whole,
+      sizeBytes: integer,
       sha256,
       contentType,
       replicas: optional(replicaCount),
@@ -187,13 +190,13 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: {
       renews: { number: 1, level: 1, ...blobId },
       attributes: { number: 2, ...attributes },
-      isNewVersion: { number: 3, level: 2, ...mark },
-      keepsAnswer: { number: 4, level: 1, ...mark },
-      provenBy: { number: 5, ...provenBy },
+      isNewVersion: { number: 3, level: 2, ...flag },
+      storesResponse: { number: 4, level: 1, ...flag },
+      provenBy: { number: 5, ...provenByField },
       completes: { number: 6, level: 2, ...completed },
-      sparesFormer: { number: 7, level: 3, ...mark },
+      sparesFormer: { number: 7, level: 3, ...flag },
       expiryAt: { number: 8, level: 4, ...at },
-      isRevert: { number: 9, level: 4, ...mark },
+      isRevert: { number: 9, level: 4, ...flag },
     },
   },
   edit: {
@@ -201,57 +204,61 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     fields: { ...file, replicas: optional(replicaCount), contentType, ranking, preconditions, at },
     extras: {
       attributes: { number: 1, ...attributes },
-      keepsAnswer: { number: 2, level: 1, ...mark },
-      provenBy: { number: 3, ...provenBy },
-      isNewVersion: { number: 4, level: 2, ...mark },
-      newName: { number: 5, level: 3, ...same(fileNameOf) },
-      isByRule: { number: 7, level: 3, ...mark },
-      replacesNone: { number: 6, level: 3, ...mark },
+      storesResponse: { number: 2, level: 1, ...flag },
+      provenBy: { number: 3, ...provenByField },
+      isNewVersion: { number: 4, level: 2, ...flag },
+      newName: { number: 5, level: 3, ...verbatim(fileNameOf) },
+      isByRule: { number: 7, level: 3, ...flag },
+      noOverwrite: { number: 6, level: 3, ...flag },
       replaces: { number: 8, level: 3, ...blobId },
       countsAs: { number: 9, level: 3, ...choice(["replaced"]) },
-      mayShorten: { number: 10, level: 3, ...mark },
+      bypassesGovernance: { number: 10, level: 3, ...flag },
       seen: { number: 11, level: 3, ...logIndex },
       expiryAt: { number: 12, level: 4, ...at },
       defaultReplicas: { number: 13, level: 4, ...replicaCount },
-      copy: { number: 14, level: 4, ...rowOf({ blobId, sizeBytes: whole, sha256, copies }) },
+      copy: { number: 14, level: 4, ...rowOf({ blobId, sizeBytes: integer, sha256, copies }) },
     },
   },
   remove: {
     level: 1,
     fields: { ...file, preconditions, at },
     extras: {
-      keepsAnswer: { number: 1, level: 1, ...mark },
-      provenBy: { number: 2, ...provenBy },
-      isForGood: { number: 3, level: 3, ...mark },
-      agesFrom: { number: 4, level: 3, ...whole },
+      storesResponse: { number: 1, level: 1, ...flag },
+      provenBy: { number: 2, ...provenByField },
+      isPermanent: { number: 3, level: 3, ...flag },
+      agesFrom: { number: 4, level: 3, ...integer },
       blobId: { number: 5, level: 3, ...blobId },
-      mayShorten: { number: 6, level: 3, ...mark },
-      needsNoFile: { number: 7, level: 3, ...mark },
-      sparesFormer: { number: 8, level: 3, ...mark },
+      bypassesGovernance: { number: 6, level: 3, ...flag },
+      allowsMissing: { number: 7, level: 3, ...flag },
+      sparesFormer: { number: 8, level: 3, ...flag },
       expiryAt: { number: 9, level: 4, ...at },
-      isRevert: { number: 10, level: 4, ...mark },
-      isEviction: { number: 11, level: 4, ...mark },
+      isRevert: { number: 10, level: 4, ...flag },
+      isEviction: { number: 11, level: 4, ...flag },
     },
   },
-  "report-replicas": { level: 1, fields: { node, life, position: whole, reports: many(report) } },
+  "report-replicas": { level: 1, fields: { node, life, position: integer, reports: repeated(report) } },
   "collection-fence": { level: 1, fields: { node, life, upTo: staged } },
-  "add-member": { level: 1, fields: { member: { write: memberFactsFields, read: memberFactsOf } }, extras: byOperator },
-  "remove-member": { level: 1, fields: { node, acceptLoss: truth }, extras: byOperator },
-  "reassign-replicas": { level: 1, fields: { files: many(rowOf({ ...blobOfFile, ranking })) } },
-  "forget-replicas": { level: 1, fields: { node, life, blobIds: many(blobId) } },
+  "add-member": {
+    level: 1,
+    fields: { member: { write: memberInfoFields, read: memberInfoOf } },
+    extras: operatorExtras,
+  },
+  "remove-member": { level: 1, fields: { node, acceptLoss: bool }, extras: operatorExtras },
+  "reassign-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, ranking })) } },
+  "forget-replicas": { level: 1, fields: { node, life, blobIds: repeated(blobId) } },
   "forget-member": { level: 1, fields: { node, life } },
-  "drain-member": { level: 1, fields: { node, life, cancel: truth }, extras: byOperator },
-  "note-away": { level: 1, fields: { node, life, away: truth } },
-  "move-replicas": { level: 1, fields: { files: many(rowOf({ ...blobOfFile, from: node, to: node })) } },
-  "raise-level": { level: 1, fields: { level: whole } },
+  "drain-member": { level: 1, fields: { node, life, cancel: bool }, extras: operatorExtras },
+  "note-away": { level: 1, fields: { node, life, away: bool } },
+  "move-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, from: node, to: node })) } },
+  "raise-level": { level: 1, fields: { level: integer } },
   "seal-secret": { level: 2, fields: { clientId, secretHash: sha256, sealedSecret } },
   "edit-client": {
     level: 2,
     fields: { clientId },
     extras: {
       label: { number: 1, level: 2, ...label },
-      quotaBytes: { number: 2, level: 2, ...whole },
-      isDisabled: { number: 3, level: 2, ...truth },
+      quotaBytes: { number: 2, level: 2, ...integer },
+      isDisabled: { number: 3, level: 2, ...bool },
     },
   },
   "add-key": {
@@ -263,44 +270,48 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       label: optional(label),
       can: { write: (right) => rights.indexOf(right), read: (value) => choiceOf(value, rights) },
       folder: text(maxNameBytes),
-      endsAt: optional(whole),
+      endsAt: optional(integer),
       at,
     },
-    extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenBy } },
+    extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenByField } },
   },
   "remove-key": {
     level: 3,
     fields: { clientId, keyId: clientId },
-    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, level: 3, ...mark } },
+    extras: { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, level: 3, ...flag } },
   },
   "remove-client": { level: 3, fields: { clientId, at } },
-  "note-uses": { level: 3, fields: { uses: many(rowOf({ keyId: clientId, at: whole })) } },
+  "note-uses": { level: 3, fields: { uses: repeated(rowOf({ keyId: clientId, at: integer })) } },
   "set-rules": {
     level: 3,
     fields: { clientId, folder: text(maxNameBytes) },
     extras: {
-      ...changedKinds,
-      provenBy: { number: 9, ...provenBy },
-      keepsAnswer: { number: 11, level: 3, ...mark },
+      ...ruleChangeFields,
+      provenBy: { number: 9, ...provenByField },
+      storesResponse: { number: 11, level: 3, ...flag },
       at: { number: 13, level: 4, ...at },
     },
   },
   "set-publication": {
     level: 3,
     fields: { clientId, folder: text(maxNameBytes) },
-    extras: { ...changedTerms, provenBy: { number: 9, ...provenBy }, keepsAnswer: { number: 11, level: 3, ...mark } },
+    extras: {
+      ...publicationChangeFields,
+      provenBy: { number: 9, ...provenByField },
+      storesResponse: { number: 11, level: 3, ...flag },
+    },
   },
-  batch: { level: 3, fields: { commands: fileCommands }, extras: { keepsAnswer: { number: 1, level: 3, ...mark } } },
+  batch: { level: 3, fields: { commands: fileCommands }, extras: { storesResponse: { number: 1, level: 3, ...flag } } },
   "replace-rules": {
     level: 3,
     fields: { clientId, seen: sha256, rules: rulesField },
-    extras: { provenBy: { number: 1, ...provenBy }, keepsAnswer: { number: 2, level: 3, ...mark } },
+    extras: { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, level: 3, ...flag } },
   },
   restore: {
     level: 4,
     fields: { ...blobOfFile, ranking, defaultReplicas: replicaCount, at },
     extras: {
-      ...ofRequest,
+      ...requestExtras,
       expiryAt: { number: 3, level: 4, ...at },
       within: { number: 4, level: 4, ...text(maxNameBytes) },
       seen: { number: 5, level: 4, ...logIndex },
@@ -310,33 +321,33 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     level: 4,
     fields: { ...file, entry: entryRefField, at },
     extras: {
-      ...ofRequest,
+      ...requestExtras,
       expiryAt: { number: 3, level: 4, ...at },
       next: { number: 4, level: 4, ...entryRefField },
-      wasLatest: { number: 5, level: 4, ...mark },
-      mayShorten: { number: 6, level: 4, ...mark },
+      wasLatest: { number: 5, level: 4, ...flag },
+      bypassesGovernance: { number: 6, level: 4, ...flag },
     },
   },
   "create-bucket": {
     level: 4,
     fields: { ...bucket, at },
     extras: {
-      ...ofRequest,
+      ...requestExtras,
       settings: { number: 3, ...bucketSettingsField },
-      hasLocks: { number: 4, level: 4, ...mark },
-      listedAs: { number: 5, level: 4, ...same(publicNameOf) },
+      hasLocks: { number: 4, level: 4, ...flag },
+      listedAs: { number: 5, level: 4, ...verbatim(publicNameOf) },
     },
   },
-  "set-bucket": { level: 4, fields: { ...bucket, change: bucketChangeField, at }, extras: ofRequest },
-  "set-bucket-rules": { level: 4, fields: { ...bucket, at, seen: sha256, rules: rulesField }, extras: ofRequest },
+  "set-bucket": { level: 4, fields: { ...bucket, change: bucketChangeField, at }, extras: requestExtras },
+  "set-bucket-rules": { level: 4, fields: { ...bucket, at, seen: sha256, rules: rulesField }, extras: requestExtras },
   "delete-bucket": {
     level: 4,
     fields: { ...bucket, at },
-    extras: { ...ofRequest, emptyAt: { number: 3, level: 4, ...logIndex } },
+    extras: { ...requestExtras, emptyAt: { number: 3, level: 4, ...logIndex } },
   },
   migrate: {
     level: 4,
-    fields: { clientId, buckets: many(text(maxNameBytes)), versions: many(rowOf({ name, isNewest: truth })) },
+    fields: { clientId, buckets: repeated(text(maxNameBytes)), versions: repeated(rowOf({ name, isNewest: bool })) },
   },
   "finish-migration": { level: 4, fields: {} },
 };
@@ -361,16 +372,16 @@ export function levelOfCommand(command: Command): number {
 
 function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<object>) {
   const row = columnsOf(fields);
-  const behind = new OptionalFields<object>(extras);
+  const optionalFields = new OptionalFields<object>(extras);
   const levels = row.flatMap(({ key, levelOf }) => (levelOf === undefined ? [] : [{ key, levelOf }]));
   return {
-    write: (command: object): Fields => behind.appendTo(writeRow(row, command), command),
+    write: (command: object): Fields => optionalFields.appendTo(writeRow(row, command), command),
     read(list: Fields): object {
-      const all = openFieldsOf(list, row.length);
-      return behind.readBehind(all[row.length], readRow(row, all, { type }));
+      const values = fieldsWithExtrasOf(list, row.length);
+      return optionalFields.readTrailing(values[row.length], readRow(row, values, { type }));
     },
     levelOf: (command: object): number =>
-      Math.max(level, behind.levelOf(command), ...levels.map(({ key, levelOf }) => levelOf(command[key]))),
+      Math.max(level, optionalFields.levelOf(command), ...levels.map(({ key, levelOf }) => levelOf(command[key]))),
   };
 }
 

@@ -6,8 +6,8 @@ import type { EntryRef } from "./history/entries.ts";
 import type { FileName } from "./names.ts";
 import type { PublicationChange, PublicName } from "./publications.ts";
 import type { FolderRules, RulesChange } from "./rules.ts";
-import type { SecretMark } from "./secret-mark.ts";
-import type { BlobFacts, MemberFacts, WallMs } from "./types.ts";
+import type { SecretFingerprint } from "./secret-mark.ts";
+import type { BlobInfo, MemberInfo, WallMs } from "./types.ts";
 
 /** A copy that a node has made durable. Each incarnation of a node numbers its copies from the start. */
 export interface Copy {
@@ -38,12 +38,12 @@ export interface KeyUse {
   readonly at: WallMs;
 }
 
-interface OfBucket {
+interface BucketCommandBase {
   readonly clientId: ClientId;
   /** The bucket, with its `/`. */
   readonly folder: string;
-  readonly keepsAnswer?: true | undefined;
-  readonly provenBy?: SecretMark | undefined;
+  readonly storesResponse?: true | undefined;
+  readonly provenBy?: SecretFingerprint | undefined;
 }
 
 /** The commands of the log. Doors rank the nodes; `decide` chooses from their lists, so that every node agrees. */
@@ -63,7 +63,7 @@ export type Command =
       readonly at: WallMs;
       readonly sealedSecret?: Uint8Array | undefined;
       /** The secret that the request was authenticated with, which may have been replaced since. */
-      readonly provenBy?: SecretMark | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
     }
   /** Adds the sealed form of a secret that was registered without it; ignored if the secret was replaced meanwhile. */
   | {
@@ -81,7 +81,7 @@ export type Command =
       readonly isDisabled?: boolean | undefined;
     }
   /** Gives the client a further key (`access-keys.ts`). */
-  | ({ readonly type: "add-key"; readonly at: WallMs; readonly provenBy?: SecretMark | undefined } & Omit<
+  | ({ readonly type: "add-key"; readonly at: WallMs; readonly provenBy?: SecretFingerprint | undefined } & Omit<
       AccessKey,
       "createdAt" | "usedAt"
     >)
@@ -89,8 +89,8 @@ export type Command =
       readonly type: "remove-key";
       readonly clientId: ClientId;
       readonly keyId: KeyId;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
     }
   /** Refused while the client has files. */
   | { readonly type: "remove-client"; readonly clientId: ClientId; readonly at: WallMs }
@@ -101,8 +101,8 @@ export type Command =
       readonly type: "set-rules";
       readonly clientId: ClientId;
       readonly folder: string;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
       /** From level 4 on; left out for a new client, which has no history that could have gaps. */
       readonly at?: WallMs | undefined;
     } & RulesChange)
@@ -112,16 +112,16 @@ export type Command =
       readonly clientId: ClientId;
       readonly seen: Sha256;
       readonly rules: readonly FolderRules[];
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
     }
   /** Changes what everyone may do in a folder (`publications.ts`). */
   | ({
       readonly type: "set-publication";
       readonly clientId: ClientId;
       readonly folder: string;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
     } & PublicationChange)
   | {
       readonly type: "deposit";
@@ -159,8 +159,8 @@ export type Command =
       /** It copies a version back: it is a new version in any case, and destroys none. */
       readonly isRevert?: true | undefined;
       /** Keeps the answer for a repeated request, as long as the command is known (`answers.ts`). */
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
     }
   | {
       readonly type: "edit";
@@ -176,12 +176,12 @@ export type Command =
       readonly attributes?: FileAttributes | undefined;
       /** Gives even a file that stays as it is a new version and time, as S3 requires. */
       readonly isNewVersion?: true | undefined;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
       /** The file moves there, in the place of one that stands there. */
       readonly newName?: FileName | undefined;
       /** Refused where a file stands under the new name. */
-      readonly replacesNone?: true | undefined;
+      readonly noOverwrite?: true | undefined;
       /** This and the next two are for level 3 only. The blob of the file that is replaced for good; refused if it is another. */
       readonly replaces?: BlobId | undefined;
       /** The last entry that is known of. Refused where the new name had another file since that is a former version by now. */
@@ -189,11 +189,11 @@ export type Command =
       /** How S3 sees a former version from now on: without the delete marker behind it. */
       readonly countsAs?: "replaced" | undefined;
       /** Who asks may shorten a retention of the mode `governance` (`locks.ts`). */
-      readonly mayShorten?: true | undefined;
+      readonly bypassesGovernance?: true | undefined;
       /** For a move into a folder without a rule for the count. */
       readonly defaultReplicas?: ReplicaCount | undefined;
       /** For a move of a version that stays in the history of its name: the same bytes as a new blob, for the new name. */
-      readonly copy?: (BlobFacts & { readonly copies: readonly Copy[] }) | undefined;
+      readonly copy?: (BlobInfo & { readonly copies: readonly Copy[] }) | undefined;
       /** The count is that of a rule, and is ignored where one was asked for. */
       readonly isByRule?: true | undefined;
       /** As in `deposit`. */
@@ -205,18 +205,18 @@ export type Command =
       readonly name: FileName;
       readonly preconditions: Preconditions;
       readonly at: WallMs;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
       /** Refused where the file has changed since, or its bytes were deposited again. */
       readonly agesFrom?: WallMs | undefined;
       /** It becomes no former version. */
-      readonly isForGood?: true | undefined;
+      readonly isPermanent?: true | undefined;
       /** Refused where the file has another blob. */
       readonly blobId?: BlobId | undefined;
       /** As in `edit`. */
-      readonly mayShorten?: true | undefined;
+      readonly bypassesGovernance?: true | undefined;
       /** As S3 deletes: in a bucket with versioning it leaves a delete marker also where there is no file. */
-      readonly needsNoFile?: true | undefined;
+      readonly allowsMissing?: true | undefined;
       /** The version `null` stays. */
       readonly sparesFormer?: true | undefined;
       /** Refused unless the file is kept as a version. */
@@ -239,8 +239,8 @@ export type Command =
       readonly within?: string | undefined;
       /** Refused if the name has a file that arrived after this entry. */
       readonly seen?: LogIndex | undefined;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
       readonly expiryAt?: WallMs | undefined;
     }
   /** Removes a version, a delete marker or a move from the history of `name`, for good. */
@@ -255,9 +255,9 @@ export type Command =
       /** It was the latest when the proposer read the history. */
       readonly wasLatest?: true | undefined;
       /** As in `edit`. */
-      readonly mayShorten?: true | undefined;
-      readonly keepsAnswer?: true | undefined;
-      readonly provenBy?: SecretMark | undefined;
+      readonly bypassesGovernance?: true | undefined;
+      readonly storesResponse?: true | undefined;
+      readonly provenBy?: SecretFingerprint | undefined;
       readonly expiryAt?: WallMs | undefined;
     }
   /** Changes nothing if the bucket has settings already. */
@@ -269,17 +269,21 @@ export type Command =
       readonly hasLocks?: true | undefined;
       /** Everyone may list it by this name, as S3's ACL `public-read` says. */
       readonly listedAs?: PublicName | undefined;
-    } & OfBucket)
-  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & OfBucket)
+    } & BucketCommandBase)
+  | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & BucketCommandBase)
   /** Replaces the rules of all folders in a bucket, if they are still those that the proposer saw. */
   | ({
       readonly type: "set-bucket-rules";
       readonly at: WallMs;
       readonly seen: Sha256;
       readonly rules: readonly FolderRules[];
-    } & OfBucket)
+    } & BucketCommandBase)
   /** Removes the rows of a bucket and of its folders; see `folders/decide-folders.ts` for `emptyAt`. */
-  | ({ readonly type: "delete-bucket"; readonly at: WallMs; readonly emptyAt?: LogIndex | undefined } & OfBucket)
+  | ({
+      readonly type: "delete-bucket";
+      readonly at: WallMs;
+      readonly emptyAt?: LogIndex | undefined;
+    } & BucketCommandBase)
   /** A step of `released/migrate.ts`: the client's settings, these buckets' marker files, and these noncurrent versions. */
   | {
       readonly type: "migrate";
@@ -290,7 +294,7 @@ export type Command =
     }
   | { readonly type: "finish-migration" }
   /** Changes of many files in one entry; a refused one stops no other. No name is in two of them. */
-  | { readonly type: "batch"; readonly commands: readonly FileCommand[]; readonly keepsAnswer?: true | undefined }
+  | { readonly type: "batch"; readonly commands: readonly FileCommand[]; readonly storesResponse?: true | undefined }
   | {
       /** A node's report about its own replicas; those that do not fit the present rows are ignored, one by one. */
       readonly type: "report-replicas";
@@ -301,13 +305,13 @@ export type Command =
       readonly reports: readonly ReplicaReport[];
     }
   | { readonly type: "collection-fence"; readonly node: NodeId; readonly life: LogIndex; readonly upTo: Staged }
-  | { readonly type: "add-member"; readonly member: MemberFacts; readonly keepsAnswer?: true | undefined }
+  | { readonly type: "add-member"; readonly member: MemberInfo; readonly storesResponse?: true | undefined }
   | {
       readonly type: "remove-member";
       readonly node: NodeId;
       /** Gives up replicas that only this node may have. */
       readonly acceptLoss: boolean;
-      readonly keepsAnswer?: true | undefined;
+      readonly storesResponse?: true | undefined;
     }
   | {
       /** Has the node's replicas made on others, so that it can be removed; or cancels that. */
@@ -315,7 +319,7 @@ export type Command =
       readonly node: NodeId;
       readonly life: LogIndex;
       readonly cancel: boolean;
-      readonly keepsAnswer?: true | undefined;
+      readonly storesResponse?: true | undefined;
     }
   /** The leader has not received anything from this node for long, or does again. */
   | { readonly type: "note-away"; readonly node: NodeId; readonly life: LogIndex; readonly away: boolean }

@@ -1,8 +1,8 @@
-import { isWhole, readAccessKey, readProvingKey } from "./access-keys.ts";
-import { isClientId, refuseByClient } from "./decide-client.ts";
+import { isFullAccess, readAccessKey, readKeyBySecret } from "./access-keys.ts";
+import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 import type { Draft } from "./draft.ts";
 import { refuse } from "./preconditions.ts";
-import { secretMark } from "./secret-mark.ts";
+import { secretFingerprint } from "./secret-mark.ts";
 import { readClient } from "./tables.ts";
 import type { Actor, CatalogView, Command, Outcome } from "./types.ts";
 
@@ -12,14 +12,14 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
   const client = readClient(draft, clientId);
   const refusal = refuseByClient(client, command);
   if (refusal !== undefined) return refusal;
-  const standing = readAccessKey(draft, keyId);
-  if (standing?.clientId === clientId && standing.secretHash === secretHash) return { type: "done" };
-  const mark = secretMark(secretHash);
+  const existing = readAccessKey(draft, keyId);
+  if (existing?.clientId === clientId && existing.secretHash === secretHash) return { type: "done" };
+  const fingerprint = secretFingerprint(secretHash);
   const isTaken =
-    standing !== undefined ||
-    isClientId(draft, keyId) ||
-    readProvingKey(draft, clientId, mark) !== undefined ||
-    (client !== undefined && secretMark(client.secretHash) === mark);
+    existing !== undefined ||
+    isClientIdTaken(draft, keyId) ||
+    readKeyBySecret(draft, clientId, fingerprint) !== undefined ||
+    (client !== undefined && secretFingerprint(client.secretHash) === fingerprint);
   if (isTaken) return refuse("unauthenticated", "this key's id is taken: ask for another key");
   draft.putAccessKey({ keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret });
   return { type: "done" };
@@ -29,8 +29,8 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
 export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: "remove-key" }>): Outcome {
   const refusal = refuseByClient(readClient(draft, command.clientId), command);
   if (refusal !== undefined) return refusal;
-  const standing = readAccessKey(draft, command.keyId);
-  if (standing?.clientId === command.clientId) draft.removeAccessKey(standing);
+  const existing = readAccessKey(draft, command.keyId);
+  if (existing?.clientId === command.clientId) draft.removeAccessKey(existing);
   return { type: "done" };
 }
 
@@ -49,25 +49,26 @@ export function decideNoteUses(draft: Draft, { uses }: Extract<Command, { type: 
  * A command that a key has proved is as good as one of the client's own secret while the key is there: its door has seen
  * to what the key may do. Only the own secret replaces itself.
  */
-export function provenByKey<C extends Command>(
+export function resolveActor<C extends Command>(
   view: CatalogView,
   command: C,
 ): { readonly command: C; readonly actor: Actor } {
-  const asItIs = { command, actor: owner };
-  if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return asItIs;
+  const unchanged = { command, actor: owner };
+  if (!("provenBy" in command) || command.provenBy === undefined || command.type === "rotate-secret") return unchanged;
   const client = readClient(view, command.clientId);
-  if (client === undefined) return asItIs;
-  const own = secretMark(client.secretHash);
-  const key = own === command.provenBy ? undefined : readProvingKey(view, command.clientId, command.provenBy);
-  if (key === undefined || (forWholeKeys.includes(command.type) && !isWhole(key))) return asItIs;
+  if (client === undefined) return unchanged;
+  const clientFingerprint = secretFingerprint(client.secretHash);
+  const key =
+    clientFingerprint === command.provenBy ? undefined : readKeyBySecret(view, command.clientId, command.provenBy);
+  if (key === undefined || (fullAccessCommands.includes(command.type) && !isFullAccess(key))) return unchanged;
   return {
-    command: { ...command, provenBy: own },
-    actor: { isLimited: !isWhole(key), mayOnlyAdd: key.can !== "write" },
+    command: { ...command, provenBy: clientFingerprint },
+    actor: { isLimited: !isFullAccess(key), mayOnlyAdd: key.can !== "write" },
   };
 }
 
 const owner: Actor = { isLimited: false, mayOnlyAdd: false };
-const forWholeKeys: readonly Command["type"][] = [
+const fullAccessCommands: readonly Command["type"][] = [
   "add-key",
   "remove-key",
   "set-rules",

@@ -1,9 +1,9 @@
 import type { ClientId } from "../base/ids.ts";
 import { readAccessKey } from "./access-keys.ts";
 import type { Draft } from "./draft.ts";
-import { formerClientKey } from "./keys.ts";
+import { clientTombstoneKey } from "./keys.ts";
 import { refuse } from "./preconditions.ts";
-import { type SecretMark, secretMark } from "./secret-mark.ts";
+import { type SecretFingerprint, secretFingerprint } from "./secret-mark.ts";
 import { readClient } from "./tables.ts";
 import { addToClient, noClientTotals } from "./totals.ts";
 import type { CatalogView, ClientRecord, Command, Outcome } from "./types.ts";
@@ -13,7 +13,7 @@ export function decideRegisterClient(
   { clientId, secretHash, label, at, sealedSecret }: Extract<Command, { type: "register-client" }>,
 ): Outcome {
   // A second client with the same id would take over the first one's files.
-  if (isClientId(draft, clientId) || readAccessKey(draft, clientId) !== undefined)
+  if (isClientIdTaken(draft, clientId) || readAccessKey(draft, clientId) !== undefined)
     return refuse("unauthenticated", "this client id is taken: register again");
   const empty = { files: 0, bytes: 0, replicaBytes: 0, createdAt: at };
   draft.putClient({ clientId, secretHash, label, ...empty, sealedSecret });
@@ -60,9 +60,9 @@ export function decideRemoveClient(
 ): Outcome {
   const client = readClient(draft, clientId);
   if (client === undefined) return { type: "done" };
-  const { files, former } = addToClient(client, draft.counts.clients.get(clientId) ?? noClientTotals, 1);
-  const all = files + (former?.files ?? 0);
-  if (all > 0) return refuse("precondition-failed", `the client has ${all} files: remove them first`);
+  const { files, noncurrent } = addToClient(client, draft.totalsDelta.clients.get(clientId) ?? noClientTotals, 1);
+  const totalFiles = files + (noncurrent?.files ?? 0);
+  if (totalFiles > 0) return refuse("precondition-failed", `the client has ${totalFiles} files: remove them first`);
   if ((client.folders?.count ?? 0) > 0)
     return refuse("precondition-failed", "the client has buckets: remove them first");
   draft.removeClient(client, at);
@@ -70,18 +70,18 @@ export function decideRemoveClient(
 }
 
 /** Whether a client has this id, or it was that of a removed client or key: old secrets and links would open things again. */
-export function isClientId(view: CatalogView, id: ClientId): boolean {
-  return readClient(view, id) !== undefined || view.get(formerClientKey(id)) !== undefined;
+export function isClientIdTaken(view: CatalogView, id: ClientId): boolean {
+  return readClient(view, id) !== undefined || view.get(clientTombstoneKey(id)) !== undefined;
 }
 
 /** Refuses requests of unknown and disabled clients, and of those whose secret was replaced since they proved it. */
 export function refuseByClient(
   client: ClientRecord | undefined,
-  { provenBy }: { readonly provenBy?: SecretMark | undefined },
+  { provenBy }: { readonly provenBy?: SecretFingerprint | undefined },
 ): Outcome | undefined {
   if (client === undefined) return refuseUnknownClient();
   if (provenBy === undefined) return undefined;
-  const isProven = secretMark(client.secretHash) === provenBy && client.isDisabled !== true;
+  const isProven = secretFingerprint(client.secretHash) === provenBy && client.isDisabled !== true;
   return isProven ? undefined : refuseUnknownClient();
 }
 

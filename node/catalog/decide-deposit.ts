@@ -1,26 +1,33 @@
 /** Deposits, from level 4 on. */
-import { type Arrival, arrivalAt, arrive, countOnArrival, refuseArrival, refuseLoss } from "./arrival.ts";
-import { readsAlike, withAttributes } from "./attributes.ts";
+import {
+  initialReplicaCount,
+  makeCurrent,
+  refuseLossyRevert,
+  refuseOverQuota,
+  type WriteTarget,
+  writeTargetOf,
+} from "./arrival.ts";
+import { isSameForReaders, withAttributes } from "./attributes.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { withAclEpoch } from "./decide-edit.ts";
 import {
-  bringsBytes,
-  changeOf,
+  blobInfoOf,
   type Deposit,
   type DepositWithBytes,
   defaultContentType,
+  depositOutcomeOf,
   discardCopies,
-  factsOf,
-  hasBytes,
+  hasSameBytes,
+  isWithBytes,
   placeCopies,
   refuseByUpload,
-  renewed,
-  renews,
+  replacesCopies,
+  withRenewedAge,
 } from "./deposit-copies.ts";
 import { refuseWeakening } from "./destruction.ts";
 import type { Draft } from "./draft.ts";
-import { redescribe } from "./file-changes.ts";
-import { countOf, type StandingTerms, termsOf, withTerms } from "./file-terms.ts";
+import { updateRecord } from "./file-changes.ts";
+import { mergeMetadata, pickMetadata, pickReplicaCount, type StoredMetadata } from "./file-terms.ts";
 import { countPresent, isReadable } from "./holders.ts";
 import { expiryTime, isLocked } from "./locks.ts";
 import { refuseByFile } from "./preconditions.ts";
@@ -34,108 +41,114 @@ import { hasPublicAcl } from "./visibility.ts";
  * deposit brings fresher ones.
  */
 export function decideDeposit(draft: Draft, context: FileContext, deposit: Deposit): Outcome {
-  const arrival = arrivalAt(draft, context, deposit, deposit.name);
-  const { current, client } = arrival;
-  const { group } = draft;
+  const target = writeTargetOf(draft, context, deposit, deposit.name);
+  const { current, client } = target;
+  const { cluster } = draft;
   const refusal =
     refuseByClient(client, deposit) ??
     refuseByUpload(draft, deposit) ??
-    refuseByCount(deposit.replicas, group.members) ??
-    refuseByFile(deposit.preconditions, current, group.level);
+    refuseByCount(deposit.replicas, cluster.members) ??
+    refuseByFile(deposit.preconditions, current, cluster.level);
   if (refusal !== undefined) return refusal;
-  const isSame = current !== undefined && hasBytes(current, deposit) && !makesVersion(arrival, deposit, current);
+  const isSame = current !== undefined && hasSameBytes(current, deposit) && !makesVersion(target, deposit, current);
   if (isSame) {
-    if (isReadable(current.holders, group.members) && !renews(deposit, current, group))
-      return keepBytes(draft, arrival, deposit, current);
-    if (!bringsBytes(deposit)) return { type: "bytes-needed" };
+    if (isReadable(current.holders, cluster.members) && !replacesCopies(deposit, current, cluster))
+      return keepBytes(draft, target, deposit, current);
+    if (!isWithBytes(deposit)) return { type: "bytes-needed" };
     // The id of an S3 version is that of its blob, so fresher copies make a new version. Lost bytes are restored in any case.
-    if (!isProtected(arrival, current) || (deposit.isNewVersion !== true && countPresent(current.holders) === 0))
-      return replaceCopies(draft, arrival, deposit, current);
+    if (!isProtected(target, current) || (deposit.isNewVersion !== true && countPresent(current.holders) === 0))
+      return replaceCopies(draft, target, deposit, current);
   }
   const incoming = { sizeBytes: deposit.sizeBytes, partsBytes: deposit.completes?.partsBytes };
   const refused =
-    (deposit.isRevert && refuseLoss(arrival)) ??
-    refuseArrival(arrival, incoming, draft.counts.clients.get(deposit.clientId));
+    (deposit.isRevert && refuseLossyRevert(target)) ??
+    refuseOverQuota(target, incoming, draft.totalsDelta.clients.get(deposit.clientId));
   if (refused !== undefined) return refused;
-  return bringsBytes(deposit) ? storeVersion(draft, arrival, deposit, isSame) : { type: "bytes-needed" };
+  return isWithBytes(deposit) ? storeVersion(draft, target, deposit, isSame) : { type: "bytes-needed" };
 }
 
 /** Whether the current version stays as it is beside whatever replaces it. */
-function isProtected({ rules, time }: Arrival, current: FileRecord): boolean {
+function isProtected({ rules, time }: WriteTarget, current: FileRecord): boolean {
   return rules.s3Versions === "enabled" || current.s3Version === "own" || isLocked(current, expiryTime(time));
 }
 
-function makesVersion(arrival: Arrival, deposit: Deposit, current: FileRecord): boolean {
+function makesVersion(target: WriteTarget, deposit: Deposit, current: FileRecord): boolean {
   if (deposit.isRevert === true) return true;
-  if (!isProtected(arrival, current)) return false;
-  const terms = termsOfSameBytes(deposit, current);
-  const readsTheSame = terms.contentType === current.contentType && readsAlike(terms.attributes, current.attributes);
-  return deposit.isNewVersion === true || !readsTheSame || refuseWeakening(current, terms, deposit) !== undefined;
+  if (!isProtected(target, current)) return false;
+  const metadata = metadataForSameBytes(deposit, current);
+  const isUnchangedForReaders =
+    metadata.contentType === current.contentType && isSameForReaders(metadata.attributes, current.attributes);
+  return (
+    deposit.isNewVersion === true || !isUnchangedForReaders || refuseWeakening(current, metadata, deposit) !== undefined
+  );
 }
 
 /** S3 names all attributes of an object at once; any other deposit keeps those that it does not name. */
-function termsOfSameBytes(deposit: Deposit, current: FileRecord): StandingTerms {
+function metadataForSameBytes(deposit: Deposit, current: FileRecord): StoredMetadata {
   const namesAll = deposit.isNewVersion === true && deposit.attributes !== undefined;
-  return withTerms({ ...termsOf(current), ...countOf(current), ...(namesAll && { attributes: undefined }) }, deposit);
+  return mergeMetadata(
+    { ...pickMetadata(current), ...pickReplicaCount(current), ...(namesAll && { attributes: undefined }) },
+    deposit,
+  );
 }
 
-function redeposited(draft: Draft, { index, rules }: Arrival, deposit: Deposit, current: FileRecord): FileRecord {
+function redeposited(draft: Draft, { index, rules }: WriteTarget, deposit: Deposit, current: FileRecord): FileRecord {
   const { at, isNewVersion = false } = deposit;
-  const by = { index, at, level: draft.group.level, isNewVersion };
-  const described = redescribe(current, termsOfSameBytes(deposit, current), by);
-  return renewed(rules, at, withAclEpoch(draft, index, described, deposit.attributes));
+  const change = { index, at, level: draft.cluster.level, isNewVersion };
+  const updated = updateRecord(current, metadataForSameBytes(deposit, current), change);
+  return withRenewedAge(rules, at, withAclEpoch(draft, index, updated, deposit.attributes));
 }
 
-function keepBytes(draft: Draft, arrival: Arrival, deposit: Deposit, current: FileRecord): Outcome {
-  if (bringsBytes(deposit)) discardCopies(draft, deposit, []);
-  const described = redeposited(draft, arrival, deposit, current);
-  if (described === current) return { type: "deposited", how: "unchanged", record: current };
-  const record = { ...described, holders: recountHolders(current, described.replicas, deposit.ranking, draft.group) };
+function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current: FileRecord): Outcome {
+  if (isWithBytes(deposit)) discardCopies(draft, deposit, []);
+  const updated = redeposited(draft, target, deposit, current);
+  if (updated === current) return { type: "deposited", how: "unchanged", record: current };
+  const record = { ...updated, holders: recountHolders(current, updated.replicas, deposit.ranking, draft.cluster) };
   draft.changeFile(current, record);
-  return { type: "deposited", how: changeOf(current, record), record };
+  return { type: "deposited", how: depositOutcomeOf(current, record), record };
 }
 
 /** The same version with another blob. */
-function replaceCopies(draft: Draft, arrival: Arrival, deposit: DepositWithBytes, current: FileRecord): Outcome {
-  const described = redeposited(draft, arrival, deposit, current);
-  const holders = placeCopies(deposit, described.replicas, draft.group.members);
+function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, current: FileRecord): Outcome {
+  const updated = redeposited(draft, target, deposit, current);
+  const holders = placeCopies(deposit, updated.replicas, draft.cluster.members);
   if ("type" in holders) return holders;
-  const record = { ...described, blob: factsOf(deposit), holders };
-  const wasLost = !isReadable(current.holders, draft.group.members);
+  const record = { ...updated, blob: blobInfoOf(deposit), holders };
+  const wasLost = !isReadable(current.holders, draft.cluster.members);
   draft.changeFile(current, record);
   discardCopies(draft, deposit, holders);
-  return { type: "deposited", how: wasLost ? "replaced" : changeOf(current, record), record };
+  return { type: "deposited", how: wasLost ? "replaced" : depositOutcomeOf(current, record), record };
 }
 
-function storeVersion(draft: Draft, arrival: Arrival, deposit: DepositWithBytes, isSame: boolean): Outcome {
-  const { current, clientId, name } = arrival;
-  const { members } = draft.group;
-  const keepsAttributes = current !== undefined && hasBytes(current, deposit) && deposit.isNewVersion !== true;
+function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, isSame: boolean): Outcome {
+  const { current, clientId, name } = target;
+  const { members } = draft.cluster;
+  const keepsAttributes = current !== undefined && hasSameBytes(current, deposit) && deposit.isNewVersion !== true;
   // A lock and an ACL belong to one version, and pass only to one that differs in nothing but its copies.
-  const ofVersion =
+  const versionAttributes =
     isSame && current !== undefined
       ? { isPublic: hasPublicAcl(draft, clientId, name, current) }
       : { retention: undefined, isHeld: undefined, isPublic: undefined };
-  const { replicas, hasUsualCount } = countOnArrival(arrival, current, deposit.defaultReplicas, members);
-  const before: StandingTerms = {
+  const { replicas, hasDefaultCount } = initialReplicaCount(target, current, deposit.defaultReplicas, members);
+  const before: StoredMetadata = {
     replicas,
-    hasUsualCount,
+    hasDefaultCount,
     contentType: current?.contentType ?? defaultContentType,
-    attributes: keepsAttributes ? withAttributes(current.attributes, ofVersion) : undefined,
+    attributes: keepsAttributes ? withAttributes(current.attributes, versionAttributes) : undefined,
   };
-  const terms = withTerms(before, deposit);
-  const holders = placeCopies(deposit, terms.replicas, members);
+  const metadata = mergeMetadata(before, deposit);
+  const holders = placeCopies(deposit, metadata.replicas, members);
   if ("type" in holders) return holders;
-  const record = arrive(
+  const record = makeCurrent(
     draft,
-    arrival,
+    target,
     {
-      blob: factsOf(deposit),
+      blob: blobInfoOf(deposit),
       holders,
-      replicas: terms.replicas,
-      hasUsualCount: terms.hasUsualCount,
-      contentType: terms.contentType,
-      attributes: terms.attributes,
+      replicas: metadata.replicas,
+      hasDefaultCount: metadata.hasDefaultCount,
+      contentType: metadata.contentType,
+      attributes: metadata.attributes,
     },
     { requested: deposit.attributes },
   );

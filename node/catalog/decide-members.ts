@@ -2,10 +2,10 @@ import type { NodeId } from "../base/ids.ts";
 import { staged } from "../base/ids.ts";
 import { isVoter } from "../raft/configuration.ts";
 import type { Draft } from "./draft.ts";
-import { holdsAt } from "./level.ts";
-import { isStaying, memberInLife, stayingMembers, storingMembers, unsettledNodes } from "./members.ts";
+import { hasFeature } from "./level.ts";
+import { isStaying, memberInEpoch, nodesInTransition, stayingMembers, storingMembers } from "./members.ts";
 import { refuse } from "./preconditions.ts";
-import { readGroup, readMembers, readTask } from "./tables.ts";
+import { readCluster, readMembers, readTask } from "./tables.ts";
 import type { Command, DecisionContext, MemberRecord, Outcome } from "./types.ts";
 
 /** Adds a node, which first catches up, whatever its role. A former incarnation of the id must be removed before. */
@@ -14,20 +14,21 @@ export function decideAddMember(
   { index, configuration }: DecisionContext,
   { member: facts }: Extract<Command, { type: "add-member" }>,
 ): Outcome {
-  const { members, level } = readGroup(draft);
+  const { members, level } = readCluster(draft);
   const known = members.find(({ id }) => id === facts.id);
-  if (known !== undefined && isStaying(known)) return refuse("already-a-member", standing(known, facts.incarnation));
+  if (known !== undefined && isStaying(known))
+    return refuse("already-a-member", alreadyMemberMessage(known, facts.incarnation));
   // A removal may wait for the very room that this node brings.
-  const isInTheWay = (node: NodeId) =>
-    !holdsAt(level, "room can always be added") || node === facts.id || isStayingNode(members, node);
-  const busy = refuseWhileBusy(members, unsettledNodes(members, configuration).filter(isInTheWay));
+  const isBlocking = (node: NodeId) =>
+    !hasFeature(level, "addDuringRemoval") || node === facts.id || isStayingNode(members, node);
+  const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
   if (busy !== undefined) return busy;
   const added: MemberRecord = { ...facts, state: "member", away: false, life: index, collectionFence: staged(0) };
   draft.putMembers([...members, added].sort((a, b) => (a.id < b.id ? -1 : 1)));
   return { type: "done" };
 }
 
-function standing({ id, incarnation }: MemberRecord, other: MemberRecord["incarnation"]): string {
+function alreadyMemberMessage({ id, incarnation }: MemberRecord, other: MemberRecord["incarnation"]): string {
   if (incarnation === other) return `node ${id} is a member already: there is nothing to do`;
   return `node ${id} is a member with another data directory: remove it first, then add it again`;
 }
@@ -38,18 +39,18 @@ export function decideRemoveMember(
   { configuration }: DecisionContext,
   { node, acceptLoss }: Extract<Command, { type: "remove-member" }>,
 ): Outcome {
-  const { members, level } = readGroup(draft);
+  const { members, level } = readCluster(draft);
   const member = members.find(({ id }) => id === node);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
   const state = acceptLoss || member.state === "lost" ? "lost" : "leaving";
   if (member.state === state) return { type: "done" };
   const isLastVoter = !stayingMembers(members).some(({ id, role }) => role === "voter" && id !== node);
   if (isLastVoter) return refuse("last-voter", `node ${node} is the last voter: add another one first`);
-  if (!isAnotherStoring(members, node)) return refuseLastStoring(node);
-  const unsettled = unsettledNodes(members, configuration);
+  if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
+  const unsettled = nodesInTransition(members, configuration);
   // One that never comes to take part must not stand in the way of the next.
-  const isGivenUp = holdsAt(level, "room can always be added") && isStaying(member) && unsettled.includes(node);
-  const busy = refuseWhileBusy(members, isGivenUp ? [] : unsettled.filter((other) => other !== node));
+  const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && unsettled.includes(node);
+  const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : unsettled.filter((other) => other !== node));
   if (busy !== undefined) return busy;
   draft.changeMember(members, member, { state });
   return { type: "done" };
@@ -61,10 +62,10 @@ export function decideDrainMember(
   { node, life, cancel }: Extract<Command, { type: "drain-member" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInLife(members, node, life);
+  const member = memberInEpoch(members, node, life);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
-  if (!cancel && !isAnotherStoring(members, node)) return refuseLastStoring(node);
+  if (!cancel && !hasOtherStoringMember(members, node)) return refuseLastStoring(node);
   draft.changeMember(members, member, { state: cancel ? "member" : "draining" });
   return { type: "done" };
 }
@@ -72,13 +73,13 @@ export function decideDrainMember(
 /** Notes whether a node is away; ignored for a membership that has ended. */
 export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Command, { type: "note-away" }>): Outcome {
   const members = readMembers(draft);
-  const member = memberInLife(members, node, life);
+  const member = memberInEpoch(members, node, life);
   if (member !== undefined) draft.changeMember(members, member, { away });
   return { type: "done" };
 }
 
 /** Whether another member may take replicas, because every file needs one. */
-function isAnotherStoring(members: readonly MemberRecord[], node: NodeId): boolean {
+function hasOtherStoringMember(members: readonly MemberRecord[], node: NodeId): boolean {
   return storingMembers(members).some(({ id }) => id !== node);
 }
 
@@ -89,8 +90,8 @@ function refuseLastStoring(node: NodeId): Outcome {
 /** Refuses while these nodes are being added or removed. */
 function refuseWhileBusy(members: readonly MemberRecord[], others: readonly NodeId[]): Outcome | undefined {
   if (others.length === 0) return undefined;
-  const what = others.map((node) => `node ${node} is being ${isStayingNode(members, node) ? "added" : "removed"}`);
-  return refuse("node-busy", `${what.join(", ")}: wait until GET /v1/cluster shows that it has ended`);
+  const reasons = others.map((node) => `node ${node} is being ${isStayingNode(members, node) ? "added" : "removed"}`);
+  return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that it has ended`);
 }
 
 function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean {
@@ -102,7 +103,7 @@ export function decideForgetReplicas(
   draft: Draft,
   { node, life, blobIds }: Extract<Command, { type: "forget-replicas" }>,
 ): Outcome {
-  const member = memberInLife(readMembers(draft), node, life);
+  const member = memberInEpoch(readMembers(draft), node, life);
   if (member === undefined || isStaying(member)) return { type: "done" };
   for (const blobId of blobIds) {
     const task = readTask(draft, node, blobId);
@@ -118,7 +119,7 @@ export function decideForgetMember(
   { node, life }: Extract<Command, { type: "forget-member" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInLife(members, node, life);
+  const member = memberInEpoch(members, node, life);
   if (member === undefined) return { type: "done" };
   if (isStaying(member) || isVoter(configuration, node))
     return refuse("node-busy", `node ${node} still votes, or is not to be removed`);

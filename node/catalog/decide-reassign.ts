@@ -1,25 +1,25 @@
 import type { Draft } from "./draft.ts";
-import { moveHolder, settleHolders } from "./holders.ts";
-import { holdsAt } from "./level.ts";
-import { readFile, readGroup, readMembers } from "./tables.ts";
+import { moveHolder, reconcileHolders } from "./holders.ts";
+import { hasFeature } from "./level.ts";
+import { readCluster, readFile, readMembers } from "./tables.ts";
 import type { Command, FileRecord, Outcome, Reassignment } from "./types.ts";
 
 /** Gives files other holders, one by one. Their versions do not change, because clients see the same files. */
 export function decideReassign(draft: Draft, { files }: Extract<Command, { type: "reassign-replicas" }>): Outcome {
-  const group = readGroup(draft);
+  const cluster = readCluster(draft);
   for (const file of files) {
     const record = recordOf(draft, file);
     if (record === undefined) continue;
-    const holders = settleHolders(record, file.ranking, group);
+    const holders = reconcileHolders(record, file.ranking, cluster);
     // Without any row, a node that still has the bytes would remove them as an orphaned blob.
-    if (holders.length === 0 && holdsAt(group.level, "a file keeps its last row")) continue;
+    if (holders.length === 0 && hasFeature(cluster.level, "keepLastHolder")) continue;
     draft.changeFile(record, { ...record, holders });
   }
   return { type: "done" };
 }
 
 /** Moves replicas between nodes, file by file. */
-export function decideMove(draft: Draft, { files }: Extract<Command, { type: "move-replicas" }>): Outcome {
+export function decideMoveReplicas(draft: Draft, { files }: Extract<Command, { type: "move-replicas" }>): Outcome {
   const members = readMembers(draft);
   for (const file of files) {
     const record = recordOf(draft, file);

@@ -1,19 +1,19 @@
 /** Deletions of files and of entries of their history, from level 4 on. */
 import { type LogIndex, version } from "../base/ids.ts";
-import { type Arrival, arrivalAt, refuseLoss } from "./arrival.ts";
+import { refuseLossyRevert, type WriteTarget, writeTargetOf } from "./arrival.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { refuseDestruction } from "./destruction.ts";
 import type { Draft } from "./draft.ts";
-import { agesFrom, modifiedAtOf, originOf } from "./file-changes.ts";
-import { noteArrival } from "./folders/write.ts";
+import { ageStartOf, modifiedAtOf, originOf } from "./file-changes.ts";
+import { cancelBucketDeletion } from "./folders/write.ts";
 import { readMarkerPositions } from "./history/entries.ts";
 import { readEntry } from "./history/read-entry.ts";
-import { addMarker, asNoncurrent, changeEvent, makeLatest, retire } from "./history/write.ts";
+import { addDeleteMarker, asNoncurrent, changeEvent, makeLatest, retireVersion } from "./history/write.ts";
 import { expiryTime } from "./locks.ts";
 import type { FileName } from "./names.ts";
 import { refuse, refuseByFile, refuseMissingFile } from "./preconditions.ts";
 import { isMigrated, migrateVersion } from "./released/migrate.ts";
-import { ruleWork } from "./rule-work.ts";
+import { dueRuleAction } from "./rule-work.ts";
 import { readClient, readFile } from "./tables.ts";
 import type { CommandOf, FileContext, FileRecord, Outcome } from "./types.ts";
 
@@ -22,30 +22,31 @@ type RemoveEntry = CommandOf<"remove-entry">;
 
 /** Deletes a file, which joins the history of its name if a rule keeps that; or destroys a version, if it is named as such. */
 export function decideRemove(draft: Draft, context: FileContext, remove: Remove): Outcome {
-  const change = arrivalAt(draft, context, remove, remove.name);
+  const change = writeTargetOf(draft, context, remove, remove.name);
   const { client, current: file, rules } = change;
-  const unknown = refuseByClient(client, remove);
-  if (unknown !== undefined) return unknown;
+  const clientRefusal = refuseByClient(client, remove);
+  if (clientRefusal !== undefined) return clientRefusal;
   if (file === undefined) {
-    const leavesMarker = remove.needsNoFile === true && remove.preconditions.ifMatch === undefined;
+    const leavesMarker = remove.allowsMissing === true && remove.preconditions.ifMatch === undefined;
     return leavesMarker && rules.s3Versions !== undefined ? markDeleted(draft, change) : refuseMissingFile();
   }
-  const refusal = refuseByFile(remove.preconditions, file, draft.group.level) ?? refuseOther(change, file, remove);
+  const refusal =
+    refuseByFile(remove.preconditions, file, draft.cluster.level) ?? refuseIfChanged(change, file, remove);
   if (refusal !== undefined) return refusal;
-  if (remove.isForGood === true || file.ended !== undefined) return destroy(draft, file, remove);
-  const loss = remove.isRevert && refuseLoss(change);
+  if (remove.isPermanent === true || file.ended !== undefined) return destroy(draft, file, remove);
+  const loss = remove.isRevert && refuseLossyRevert(change);
   if (loss !== undefined) return loss;
-  retire(draft, change, file, asNoncurrent(change, file, "removed"));
+  retireVersion(draft, change, file, asNoncurrent(change, file, "removed"));
   return markDeleted(draft, change);
 }
 
 /** The file is not the one that the proposer meant. */
-function refuseOther({ rules }: Arrival, file: FileRecord, remove: Remove): Outcome | undefined {
+function refuseIfChanged({ rules }: WriteTarget, file: FileRecord, remove: Remove): Outcome | undefined {
   if (remove.blobId !== undefined && remove.blobId !== file.blob.blobId)
     return refuse("precondition-failed", "the name has another version now");
   if (remove.agesFrom === undefined) return undefined;
   const isDue =
-    ruleWork(rules, file, { nowMs: expiryTime(remove) })?.type === "remove" && agesFrom(file) <= remove.agesFrom;
+    dueRuleAction(rules, file, { nowMs: expiryTime(remove) })?.type === "remove" && ageStartOf(file) <= remove.agesFrom;
   return isDue
     ? undefined
     : refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
@@ -58,10 +59,10 @@ function destroy(draft: Draft, file: FileRecord, remove: Remove): Outcome {
   return { type: "done" };
 }
 
-function markDeleted(draft: Draft, change: Arrival): Outcome {
-  const marker = addMarker(draft, change, change.current);
+function markDeleted(draft: Draft, change: WriteTarget): Outcome {
+  const marker = addDeleteMarker(draft, change, change.current);
   if (marker?.s3Version === undefined) return { type: "done" };
-  noteArrival(draft, change.index, change.clientId, change.name);
+  cancelBucketDeletion(draft, change.index, change.clientId, change.name);
   return { type: "done", marker };
 }
 
@@ -74,8 +75,8 @@ function markDeleted(draft: Draft, change: Arrival): Outcome {
  */
 export function decideRemoveEntry(draft: Draft, { index }: FileContext, command: RemoveEntry): Outcome {
   const { clientId, name } = command;
-  const unknown = refuseByClient(readClient(draft, clientId), command);
-  if (unknown !== undefined) return unknown;
+  const clientRefusal = refuseByClient(readClient(draft, clientId), command);
+  if (clientRefusal !== undefined) return clientRefusal;
   const entry = readEntry(draft, clientId, name, command.entry);
   if (entry?.type !== command.entry.type) return refuse("file-not-found", "the history has no such entry");
   const locked = entry.type === "version" ? refuseDestruction(entry.record, command) : undefined;
@@ -86,7 +87,7 @@ export function decideRemoveEntry(draft: Draft, { index }: FileContext, command:
   if (isLatest && isStale) return refuse("precondition-failed", "the history has changed meanwhile");
   if (entry.type === "version") draft.changeFile(migrateVersion(draft, entry.record), undefined);
   else changeEvent(draft, entry, undefined);
-  if (next?.type === "version") draft.changeFile(next.record, madeCurrent(next.record, name, index, command));
+  if (next?.type === "version") draft.changeFile(next.record, asCurrent(next.record, name, index, command));
   if (next?.type === "marker") makeLatest(draft, next);
   const removed = entry.type === "version" ? entry.record : undefined;
   return { type: "done", entries: { removed, current: next?.type === "version" ? next.record : undefined } };
@@ -99,7 +100,7 @@ function isLatestMarker(draft: Draft, { clientId, name, entry, wasLatest }: Remo
   return latest === undefined ? wasLatest === true : latest === entry.position;
 }
 
-function madeCurrent(file: FileRecord, name: FileName, index: LogIndex, { at }: RemoveEntry): FileRecord {
+function asCurrent(file: FileRecord, name: FileName, index: LogIndex, { at }: RemoveEntry): FileRecord {
   const { ended: _, ...kept } = file;
   const times = { updatedAt: Math.max(at, file.updatedAt), modifiedAt: modifiedAtOf(file), origin: originOf(file) };
   return { ...kept, ...times, name, version: version(index) };

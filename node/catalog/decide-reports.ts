@@ -18,13 +18,13 @@
 import { invariant } from "../base/invariant.ts";
 import type { Draft } from "./draft.ts";
 import { isReadable, trimHolders } from "./holders.ts";
-import { memberInLife } from "./members.ts";
-import { readFileOf, readGroup, readLastReport, readMembers, readReplica } from "./tables.ts";
+import { memberInEpoch } from "./members.ts";
+import { readCluster, readFileByBlob, readLastReport, readMembers, readReplica } from "./tables.ts";
 import type {
   CatalogView,
+  ClusterState,
   Command,
   FileRecord,
-  Group,
   Holder,
   LastReport,
   MemberRecord,
@@ -37,20 +37,20 @@ export function decideReports(
   draft: Draft,
   { node, life, position, reports }: Extract<Command, { type: "report-replicas" }>,
 ): Outcome {
-  const group = readGroup(draft);
-  const member = memberInLife(group.members, node, life);
-  if (member === undefined || isLate(draft, { node, life, position })) return { type: "done" };
+  const cluster = readCluster(draft);
+  const member = memberInEpoch(cluster.members, node, life);
+  if (member === undefined || isStaleReport(draft, { node, life, position })) return { type: "done" };
   draft.putLastReport(node, { node, life, position });
-  for (const report of reports) takeReport(draft, group, member, report);
+  for (const report of reports) applyReport(draft, cluster, member, report);
   return { type: "done" };
 }
 
-function isLate(draft: Draft, { node, life, position }: LastReport): boolean {
+function isStaleReport(draft: Draft, { node, life, position }: LastReport): boolean {
   const last = readLastReport(draft, node);
   return last?.life === life && position <= last.position;
 }
 
-function takeReport(draft: Draft, group: Group, member: MemberRecord, report: ReplicaReport): void {
+function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, report: ReplicaReport): void {
   const row = readReplica(draft, member.id, report.blobId);
   // Without a row the bytes are an orphaned blob.
   if (row === undefined) return;
@@ -59,7 +59,7 @@ function takeReport(draft: Draft, group: Group, member: MemberRecord, report: Re
       if (row.state === "present") return;
       // Writes the same row again, so that its node gets the task: it must delete the copy, or fetch it anew.
       if (!isWanted(draft, row) || report.staged <= member.collectionFence) return draft.putTask(row);
-      return changeHolder(draft, group, row, {
+      return changeHolder(draft, cluster, row, {
         node: row.node,
         state: "present",
         staged: report.staged,
@@ -67,7 +67,7 @@ function takeReport(draft: Draft, group: Group, member: MemberRecord, report: Re
       });
     case "lost":
       if (row.state === "present")
-        changeHolder(draft, group, row, { node: row.node, state: "missing", lane: "repair", damaged: true });
+        changeHolder(draft, cluster, row, { node: row.node, state: "missing", lane: "repair", damaged: true });
       return;
     case "dropped":
       if (row.state === "doomed") draft.removeTask(row);
@@ -80,19 +80,19 @@ function isWanted(draft: Draft, row: Replica): boolean {
 }
 
 /** Replaces a holder's entry, and drops replicas that are surplus then. */
-function changeHolder(draft: Draft, group: Group, row: Replica, holder: Holder): void {
+function changeHolder(draft: Draft, cluster: ClusterState, row: Replica, holder: Holder): void {
   const record = recordOf(draft, row);
   const holders =
     row.state === "doomed"
       ? [...record.holders, holder]
-      : record.holders.map((former) => (former.node === holder.node ? holder : former));
-  draft.changeFile(record, { ...record, holders: trimHolders(holders, record.replicas, group) });
+      : record.holders.map((previous) => (previous.node === holder.node ? holder : previous));
+  draft.changeFile(record, { ...record, holders: trimHolders(holders, record.replicas, cluster) });
 }
 
 /** A row that is not `doomed` has its file, and its place among the file's holders; a `doomed` one that is wanted has its file. */
 function recordOf(draft: Draft, row: Replica): FileRecord {
   // A row that was `doomed` before the file got another name still has the former one.
-  const record = readFileOf(draft, row.blob.blobId);
+  const record = readFileByBlob(draft, row.blob.blobId);
   invariant(
     record?.holders.some(({ node }) => node === row.node) === (row.state !== "doomed"),
     () => `the ${row.state} replica ${row.blob.blobId} of ${row.node} has no place in its file`,
@@ -105,6 +105,6 @@ function recordOf(draft: Draft, row: Replica): FileRecord {
  * may then have the last whole copy, because others were damaged or lost since.
  */
 export function unreadableFileOf(view: CatalogView, { blob }: Replica): FileRecord | undefined {
-  const record = readFileOf(view, blob.blobId);
+  const record = readFileByBlob(view, blob.blobId);
   return record !== undefined && !isReadable(record.holders, readMembers(view)) ? record : undefined;
 }

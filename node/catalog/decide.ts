@@ -1,5 +1,5 @@
 import type { LogIndex } from "../base/ids.ts";
-import { decideAddKey, decideNoteUses, decideRemoveKey, provenByKey } from "./decide-access-keys.ts";
+import { decideAddKey, decideNoteUses, decideRemoveKey, resolveActor } from "./decide-access-keys.ts";
 import {
   decideEditClient,
   decideRegisterClient,
@@ -17,17 +17,17 @@ import {
   decideNoteAway,
   decideRemoveMember,
 } from "./decide-members.ts";
-import { decideMove, decideReassign } from "./decide-reassign.ts";
+import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
 import type { Draft } from "./draft.ts";
 import { encodeFields } from "./fields.ts";
 import { decideFolders } from "./folders/decide-folders.ts";
 import { migrationKey } from "./keys.ts";
-import { hasStoredModel, knownLevel } from "./level.ts";
-import { memberInLife } from "./members.ts";
+import { hasFolderAndVersionRows, requireKnownLevel } from "./level.ts";
+import { memberInEpoch } from "./members.ts";
 import { refuseOutdatedCommand } from "./preconditions.ts";
-import { decideReleased } from "./released/decide.ts";
+import { decideLegacy } from "./released/decide.ts";
 import { decideFinishMigration, decideMigrate } from "./released/migrate.ts";
 import { readLevel, readMembers } from "./tables.ts";
 import type { Command, DecisionContext, Outcome } from "./types.ts";
@@ -40,11 +40,11 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
  * it, the command, the configuration applied before it, and `index`, which becomes the version of a changed file. A
  * refused command writes nothing.
  */
-export function decide(draft: Draft, at: DecisionContext & { readonly command: SingleCommand }): Outcome {
-  const { index } = at;
-  const { command, actor } = provenByKey(draft, at.command);
-  const released = hasStoredModel(draft.group.level) ? undefined : decideReleased(draft, index, command);
-  if (released !== undefined) return released;
+export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
+  const { index } = context;
+  const { command, actor } = resolveActor(draft, context.command);
+  const legacyOutcome = hasFolderAndVersionRows(draft.cluster.level) ? undefined : decideLegacy(draft, index, command);
+  if (legacyOutcome !== undefined) return legacyOutcome;
   switch (command.type) {
     case "register-client":
       return decideRegisterClient(draft, command);
@@ -90,15 +90,15 @@ export function decide(draft: Draft, at: DecisionContext & { readonly command: S
     case "collection-fence":
       return decideCollectionFence(draft, command);
     case "add-member":
-      return decideAddMember(draft, at, command);
+      return decideAddMember(draft, context, command);
     case "remove-member":
-      return decideRemoveMember(draft, at, command);
+      return decideRemoveMember(draft, context, command);
     case "drain-member":
       return decideDrainMember(draft, command);
     case "note-away":
       return decideNoteAway(draft, command);
     case "move-replicas":
-      return decideMove(draft, command);
+      return decideMoveReplicas(draft, command);
     case "raise-level":
       return decideRaiseLevel(draft, index, command);
     case "reassign-replicas":
@@ -106,7 +106,7 @@ export function decide(draft: Draft, at: DecisionContext & { readonly command: S
     case "forget-replicas":
       return decideForgetReplicas(draft, command);
     case "forget-member":
-      return decideForgetMember(draft, at, command);
+      return decideForgetMember(draft, context, command);
   }
 }
 
@@ -116,7 +116,7 @@ export function decideCollectionFence(
   { node, life, upTo }: Extract<Command, { type: "collection-fence" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInLife(members, node, life);
+  const member = memberInEpoch(members, node, life);
   if (member !== undefined && member.collectionFence < upTo)
     draft.changeMember(members, member, { collectionFence: upTo });
   return { type: "done" };
@@ -132,8 +132,9 @@ export function decideRaiseLevel(
   { level }: Extract<Command, { type: "raise-level" }>,
 ): Outcome {
   const before = readLevel(draft);
-  if (knownLevel(level) <= before) return { type: "done" };
+  if (requireKnownLevel(level) <= before) return { type: "done" };
   draft.putLevel(level);
-  if (hasStoredModel(level) && !hasStoredModel(before)) draft.write(migrationKey, encodeFields([index]));
+  if (hasFolderAndVersionRows(level) && !hasFolderAndVersionRows(before))
+    draft.write(migrationKey, encodeFields([index]));
   return { type: "done" };
 }

@@ -1,21 +1,21 @@
 /** What deposits have in common at every level: the copies that they bring, and how they compare with the file that is there. */
 import type { ReplicaCount } from "../base/ids.ts";
 import type { Draft } from "./draft.ts";
-import { agesFrom } from "./file-changes.ts";
+import { ageStartOf } from "./file-changes.ts";
 import { growHolders } from "./holders.ts";
-import { holdsAt } from "./level.ts";
-import { memberInLife } from "./members.ts";
+import { hasFeature } from "./level.ts";
+import { memberInEpoch } from "./members.ts";
 import { refuse } from "./preconditions.ts";
-import { enoughCopies } from "./replica-count.ts";
+import { writeQuorum } from "./replica-count.ts";
 import type { Rules } from "./rules.ts";
 import { readFile } from "./tables.ts";
 import type {
-  BlobFacts,
+  BlobInfo,
+  ClusterState,
   CommandOf,
   Copy,
   DepositOutcome,
   FileRecord,
-  Group,
   Holder,
   MemberRecord,
   Outcome,
@@ -23,17 +23,17 @@ import type {
 } from "./types.ts";
 
 export type Deposit = CommandOf<"deposit">;
-export type DepositWithBytes = Deposit & { readonly blobId: BlobFacts["blobId"] };
+export type DepositWithBytes = Deposit & { readonly blobId: BlobInfo["blobId"] };
 
 export const defaultContentType = "application/octet-stream";
 
 /** Without a rule that goes by age, a file's row is rewritten for its age no more often than this. */
-const renewedEveryMs = 3_600_000;
+const renewIntervalMs = 3_600_000;
 
 /** Deposited again, a file is young again for the rules that go by its age, also for those that come later. */
-export function renewed({ removeAfterMs = 0, later }: Rules, at: WallMs, record: FileRecord): FileRecord {
-  const goesByAge = removeAfterMs > 0 || later !== undefined;
-  return at > agesFrom(record) + (goesByAge ? 0 : renewedEveryMs) ? { ...record, renewedAt: at } : record;
+export function withRenewedAge({ removeAfterMs = 0, later }: Rules, at: WallMs, record: FileRecord): FileRecord {
+  const hasAgeRule = removeAfterMs > 0 || later !== undefined;
+  return at > ageStartOf(record) + (hasAgeRule ? 0 : renewIntervalMs) ? { ...record, renewedAt: at } : record;
 }
 
 /** The holders of a file with the deposit's copies; a refusal if those are too few, or may be collected already. */
@@ -55,8 +55,8 @@ export function placeCopies(
 export function discardCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
   const { clientId, name } = deposit;
   const surplus = deposit.copies.filter(({ node }) => !holders.some((holder) => holder.node === node));
-  for (const { node } of usableCopies(surplus, draft.group.members))
-    draft.putTask({ node, blob: factsOf(deposit), clientId, name, state: "doomed" });
+  for (const { node } of usableCopies(surplus, draft.cluster.members))
+    draft.putTask({ node, blob: blobInfoOf(deposit), clientId, name, state: "doomed" });
 }
 
 export function refuseByUpload(draft: Draft, { clientId, completes }: Deposit): Outcome | undefined {
@@ -65,7 +65,7 @@ export function refuseByUpload(draft: Draft, { clientId, completes }: Deposit): 
 }
 
 /** A file whose type changes is another one to its readers. */
-export function changeOf(before: FileRecord, after: FileRecord): DepositOutcome {
+export function depositOutcomeOf(before: FileRecord, after: FileRecord): DepositOutcome {
   if (after.version === before.version) return "unchanged";
   return after.replicas === before.replicas ? "replaced" : "replicas-changed";
 }
@@ -96,7 +96,7 @@ function refuseTooFew(
 ): Outcome | undefined {
   const areAllUsable = copies.length === deposit.copies.length;
   if (deposit.replicas !== undefined && areAllUsable) return undefined;
-  if (copies.length >= enoughCopies(replicas, members)) return undefined;
+  if (copies.length >= writeQuorum(replicas, members)) return undefined;
   return refuse("too-few-copies", `${copies.length} copies are too few for ${replicas} replicas: deposit again`);
 }
 
@@ -105,29 +105,33 @@ function refuseTooFew(
  * node that began to be drained meanwhile is as good as any until others are made; it comes last.
  */
 function usableCopies(copies: readonly Copy[], members: readonly MemberRecord[]): readonly Copy[] {
-  const on = (state: MemberRecord["state"]) =>
-    copies.filter(({ node, life }) => memberInLife(members, node, life)?.state === state);
-  const staying = on("member");
-  return staying.length === copies.length ? staying : [...staying, ...on("draining")];
+  const copiesInState = (state: MemberRecord["state"]) =>
+    copies.filter(({ node, life }) => memberInEpoch(members, node, life)?.state === state);
+  const staying = copiesInState("member");
+  return staying.length === copies.length ? staying : [...staying, ...copiesInState("draining")];
 }
 
-export function bringsBytes(deposit: Deposit): deposit is DepositWithBytes {
+export function isWithBytes(deposit: Deposit): deposit is DepositWithBytes {
   return deposit.blobId !== undefined;
 }
 
 /** Whether the copies that were just made take the place of those that are there. */
-export function renews(deposit: Deposit, { blob, replicas }: FileRecord, { members, level }: Group): boolean {
-  if (!bringsBytes(deposit)) return false;
+export function replacesCopies(
+  deposit: Deposit,
+  { blob, replicas }: FileRecord,
+  { members, level }: ClusterState,
+): boolean {
+  if (!isWithBytes(deposit)) return false;
   if (deposit.renews === blob.blobId) return true;
   const copies = usableCopies(deposit.copies, members);
-  const areEnough = copies.length >= enoughCopies(deposit.replicas ?? replicas, members);
-  return holdsAt(level, "bytes that came are kept") && areEnough && refuseByCopies(copies, members) === undefined;
+  const areEnough = copies.length >= writeQuorum(deposit.replicas ?? replicas, members);
+  return hasFeature(level, "keepFreshCopies") && areEnough && refuseByCopies(copies, members) === undefined;
 }
 
-export function hasBytes({ blob }: FileRecord, { sizeBytes, sha256 }: Deposit): boolean {
+export function hasSameBytes({ blob }: FileRecord, { sizeBytes, sha256 }: Deposit): boolean {
   return blob.sizeBytes === sizeBytes && blob.sha256 === sha256;
 }
 
-export function factsOf({ blobId, sizeBytes, sha256 }: DepositWithBytes): BlobFacts {
+export function blobInfoOf({ blobId, sizeBytes, sha256 }: DepositWithBytes): BlobInfo {
   return { blobId, sizeBytes, sha256 };
 }

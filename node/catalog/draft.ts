@@ -3,56 +3,56 @@ import { invariant } from "../base/invariant.ts";
 import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
 import { encodeFields } from "./fields.ts";
 import { originOf } from "./file-changes.ts";
-import { endingKey, formerNullKey } from "./history/keys.ts";
+import { expiryKey, nullVersionKey } from "./history/keys.ts";
 import { presentNodes } from "./holders.ts";
 import {
   accessKeyKey,
   blobKey,
   clientKey,
+  clientTombstoneKey,
   fileKey,
-  formerClientKey,
+  keyBySecretKey,
   lastReportKey,
   levelKey,
   membersKey,
-  provingKeyKey,
   publicationsKey,
   publicNameKey,
   rulesKey,
   taskKey,
 } from "./keys.ts";
 import { encodeMembers } from "./member-codec.ts";
-import { type FileName, nameBefore } from "./names.ts";
+import { type FileName, originalName } from "./names.ts";
 import { Overlay } from "./overlay.ts";
 import { encodePublications, type Publication, readPublications } from "./publications.ts";
 import {
   encodeBlob,
   encodeClient,
+  encodeClientTombstone,
   encodeFile,
-  encodeFormerClient,
-  encodeFormerNull,
   encodeLastReport,
   encodeLevel,
+  encodeNullVersionRow,
   encodeTask,
 } from "./row-codec.ts";
 import { encodeRules, type FolderRules } from "./rules.ts";
-import { secretMark } from "./secret-mark.ts";
-import { readFormerNull, readGroup, readTask } from "./tables.ts";
-import { Counts } from "./totals.ts";
+import { secretFingerprint } from "./secret-mark.ts";
+import { readCluster, readNoncurrentNull, readTask } from "./tables.ts";
+import { TotalsDelta } from "./totals.ts";
 import type {
   ClientRecord,
-  Ending,
+  ClusterState,
   FileRecord,
-  Group,
   Holder,
   LastReport,
   MemberRecord,
   Replica,
   TaskRow,
+  VersionEnd,
   WallMs,
 } from "./types.ts";
 
 /** The value of a row that says all by its key. */
-const nothing = encodeFields([]);
+const emptyValue = encodeFields([]);
 
 /**
  * The changes of commands while they are decided; reads see them. Files change only through `changeFile`, which keeps
@@ -62,15 +62,15 @@ const nothing = encodeFields([]);
 export class Draft extends Overlay {
   readonly #tasks = new Map<string, TaskRow>();
   /** Totals and counters change with every file, so their rows are written once, at the end. */
-  readonly counts = new Counts();
+  readonly totalsDelta = new TotalsDelta();
 
-  #group: Group | undefined;
+  #cluster: ClusterState | undefined;
   #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
 
   /** As it is at this command. */
-  get group(): Group {
-    this.#group ??= readGroup(this);
-    return this.#group;
+  get cluster(): ClusterState {
+    this.#cluster ??= readCluster(this);
+    return this.#cluster;
   }
 
   /** `encodeFile`; the record that a command has just written is not encoded again for its answer. */
@@ -93,20 +93,20 @@ export class Draft extends Overlay {
     this.write(clientKey(clientId), undefined);
     this.write(rulesKey(clientId), undefined);
     this.putPublications(clientId, []);
-    this.write(formerClientKey(clientId), encodeFormerClient(at));
+    this.write(clientTombstoneKey(clientId), encodeClientTombstone(at));
     // They would be written into its row after the batch.
-    this.counts.clients.delete(clientId);
+    this.totalsDelta.clients.delete(clientId);
   }
 
   putAccessKey(key: AccessKey): void {
     this.write(accessKeyKey(key.keyId), encodeAccessKey(key));
-    this.write(provingKeyKey(key.clientId, secretMark(key.secretHash)), encodeKeyId(key.keyId));
+    this.write(keyBySecretKey(key.clientId, secretFingerprint(key.secretHash)), encodeKeyId(key.keyId));
   }
 
   removeAccessKey({ keyId, clientId, secretHash, createdAt }: AccessKey): void {
     this.write(accessKeyKey(keyId), undefined);
-    this.write(provingKeyKey(clientId, secretMark(secretHash)), undefined);
-    this.write(formerClientKey(keyId), encodeFormerClient(createdAt));
+    this.write(keyBySecretKey(clientId, secretFingerprint(secretHash)), undefined);
+    this.write(clientTombstoneKey(keyId), encodeClientTombstone(createdAt));
   }
 
   /** Those of all its folders. */
@@ -124,18 +124,18 @@ export class Draft extends Overlay {
   }
 
   putMembers(members: readonly MemberRecord[]): void {
-    this.#group = undefined;
+    this.#cluster = undefined;
     this.write(membersKey, encodeMembers(members));
   }
 
   putLevel(level: number): void {
-    this.#group = undefined;
+    this.#cluster = undefined;
     this.write(levelKey, encodeLevel(level));
   }
 
   /** Writes `members` with `change` applied to one of them. */
   changeMember(members: readonly MemberRecord[], member: MemberRecord, change: Partial<MemberRecord>): void {
-    this.putMembers(members.map((each) => (each === member ? { ...each, ...change } : each)));
+    this.putMembers(members.map((candidate) => (candidate === member ? { ...candidate, ...change } : candidate)));
   }
 
   /** Undefined removes the report. */
@@ -149,113 +149,115 @@ export class Draft extends Overlay {
   }
 
   removeTask(task: TaskRow): void {
-    this.counts.countReplica(task, -1);
-    this.#endTask(task.node, task.blob.blobId);
+    this.totalsDelta.countReplica(task, -1);
+    this.#deleteTask(task.node, task.blob.blobId);
   }
 
   /** Replaces `before` by `after`, which may have another name; undefined is no file. Replicas that are not wanted any more become pending deletions. */
   changeFile(before: FileRecord | undefined, after: FileRecord | undefined): void {
-    const { clientId, name } = ownerOf(before, after);
-    this.#changeFormerNull(before, after);
+    const { clientId, name } = eitherRecord(before, after);
+    this.#updateNullVersionIndex(before, after);
     if (before !== undefined && before.name !== name) this.write(fileKey(clientId, before.name), undefined);
     this.write(fileKey(clientId, name), after === undefined ? undefined : this.fileRow(after));
     this.#changeBlob(before, after);
-    this.#changeEnding(before, after);
-    if (before !== undefined) this.#orderDeletions(before, after);
-    if (after !== undefined) this.#putWanted(before, after);
-    this.counts.countFile(after, 1);
-    this.counts.countFile(before, -1);
+    this.#updateExpiryIndex(before, after);
+    if (before !== undefined) this.#scheduleDeletions(before, after);
+    if (after !== undefined) this.#scheduleReplicas(before, after);
+    this.totalsDelta.countFile(after, 1);
+    this.totalsDelta.countFile(before, -1);
   }
 
   #changeBlob(before: FileRecord | undefined, after: FileRecord | undefined): void {
-    const standing = before?.blob.blobId === after?.blob.blobId ? before : undefined;
-    if (before !== undefined && standing === undefined) this.write(blobKey(before.blob.blobId), undefined);
-    if (after === undefined || (standing?.name === after.name && haveSamePresent(standing, after))) return;
-    this.write(blobKey(after.blob.blobId), encodeBlob(after), standing === undefined);
+    const existing = before?.blob.blobId === after?.blob.blobId ? before : undefined;
+    if (before !== undefined && existing === undefined) this.write(blobKey(before.blob.blobId), undefined);
+    if (after === undefined || (existing?.name === after.name && haveSamePresentNodes(existing, after))) return;
+    this.write(blobKey(after.blob.blobId), encodeBlob(after), existing === undefined);
   }
 
-  #changeFormerNull(before: FileRecord | undefined, after: FileRecord | undefined): void {
-    if (isFormerNull(after)) {
-      if (!isFormerNull(before)) this.write(formerNullKeyOf(after), encodeFormerNull(originOf(after).version));
-    } else if (isFormerNull(before)) {
+  #updateNullVersionIndex(before: FileRecord | undefined, after: FileRecord | undefined): void {
+    if (isNoncurrentNull(after)) {
+      if (!isNoncurrentNull(before)) this.write(nullVersionKeyOf(after), encodeNullVersionRow(originOf(after).version));
+    } else if (isNoncurrentNull(before)) {
       // Another one may have taken its place by this very command.
-      const known = readFormerNull(this, before.clientId, nameThen(before));
-      if (known?.name === before.name) this.write(formerNullKeyOf(before), undefined);
+      const known = readNoncurrentNull(this, before.clientId, originalNameOf(before));
+      if (known?.name === before.name) this.write(nullVersionKeyOf(before), undefined);
     }
   }
 
-  #changeEnding(before: FileRecord | undefined, after: FileRecord | undefined): void {
+  #updateExpiryIndex(before: FileRecord | undefined, after: FileRecord | undefined): void {
     if (before?.ended !== undefined && after?.ended === undefined)
-      this.write(endingKeyOf(before, before.ended), undefined);
+      this.write(expiryKeyOf(before, before.ended), undefined);
     if (after?.ended !== undefined && before?.ended === undefined)
-      this.write(endingKeyOf(after, after.ended), nothing, true);
+      this.write(expiryKeyOf(after, after.ended), emptyValue, true);
   }
 
-  #orderDeletions(before: FileRecord, after: FileRecord | undefined): void {
+  #scheduleDeletions(before: FileRecord, after: FileRecord | undefined): void {
     const kept = after?.blob.blobId === before.blob.blobId ? after.holders : [];
     let row: Uint8Array | undefined;
-    for (const former of before.holders) {
-      const { node } = former;
+    for (const previous of before.holders) {
+      const { node } = previous;
       if (kept.some((holder) => holder.node === node)) continue;
       // Even a missing one, because its node may be fetching the bytes now.
-      const task: TaskRow = { ...factsOf(before), node, state: "doomed" };
+      const task: TaskRow = { ...blobRefOf(before), node, state: "doomed" };
       row ??= encodeTask(task); // the key alone names the node
-      this.#changeReplica(replicaOf(before, former), task, row);
+      this.#changeReplica(replicaOf(before, previous), task, row);
     }
   }
 
-  #putWanted(before: FileRecord | undefined, after: FileRecord): void {
+  #scheduleReplicas(before: FileRecord | undefined, after: FileRecord): void {
     // A new blob comes with this command alone, so no node has a task for it yet.
     const isNewBlob = before?.blob.blobId !== after.blob.blobId;
     const known = isNewBlob ? [] : before.holders;
     for (const holder of after.holders) {
-      const former = known.find(({ node }) => node === holder.node);
-      if (former !== undefined && before?.name === after.name && isSameWork(former, holder)) continue;
-      const isUnknown = former === undefined && !isNewBlob;
-      const standing = isUnknown ? readTask(this, holder.node, after.blob.blobId) : former && replicaOf(after, former);
-      this.#changeReplica(standing, replicaOf(after, holder));
+      const previous = known.find(({ node }) => node === holder.node);
+      if (previous !== undefined && before?.name === after.name && needsSameTask(previous, holder)) continue;
+      const isUnknown = previous === undefined && !isNewBlob;
+      const existing = isUnknown
+        ? readTask(this, holder.node, after.blob.blobId)
+        : previous && replicaOf(after, previous);
+      this.#changeReplica(existing, replicaOf(after, holder));
     }
   }
 
   /** Updates the task of a replica, which exists unless the replica is present. */
   #changeReplica(before: Replica | undefined, after: Replica, row?: Uint8Array): void {
-    this.counts.countReplica(after, 1);
-    this.counts.countReplica(before, -1);
+    this.totalsDelta.countReplica(after, 1);
+    this.totalsDelta.countReplica(before, -1);
     const hadTask = before !== undefined && before.state !== "present";
     if (after.state !== "present")
       this.#tasks.set(this.write(taskKey(after.node, after.blob.blobId), row ?? encodeTask(after), !hadTask), after);
-    else if (hadTask) this.#endTask(after.node, after.blob.blobId);
+    else if (hadTask) this.#deleteTask(after.node, after.blob.blobId);
   }
 
-  #endTask(node: NodeId, blobId: BlobId): void {
+  #deleteTask(node: NodeId, blobId: BlobId): void {
     this.#tasks.delete(this.write(taskKey(node, blobId), undefined));
   }
 }
 
-function ownerOf(before: FileRecord | undefined, after: FileRecord | undefined): FileRecord {
+function eitherRecord(before: FileRecord | undefined, after: FileRecord | undefined): FileRecord {
   const record = after ?? before;
   invariant(record !== undefined, () => "a change from no file to no file");
   return record;
 }
 
 /** Whether it is a former version that S3 calls `null`. */
-function isFormerNull(record: FileRecord | undefined): record is FileRecord {
+function isNoncurrentNull(record: FileRecord | undefined): record is FileRecord {
   return record?.ended !== undefined && record.s3Version === "null";
 }
 
-function formerNullKeyOf(record: FileRecord): Uint8Array {
-  return formerNullKey(record.clientId, nameThen(record));
+function nullVersionKeyOf(record: FileRecord): Uint8Array {
+  return nullVersionKey(record.clientId, originalNameOf(record));
 }
 
-function nameThen({ name }: FileRecord): FileName {
-  return nameBefore(name) ?? name;
+function originalNameOf({ name }: FileRecord): FileName {
+  return originalName(name) ?? name;
 }
 
-function endingKeyOf({ clientId, blob }: FileRecord, { at }: Ending): Uint8Array {
-  return endingKey(clientId, at, blob.blobId);
+function expiryKeyOf({ clientId, blob }: FileRecord, { at }: VersionEnd): Uint8Array {
+  return expiryKey(clientId, at, blob.blobId);
 }
 
-function factsOf({ blob, clientId, name }: FileRecord): Pick<Replica, "blob" | "clientId" | "name"> {
+function blobRefOf({ blob, clientId, name }: FileRecord): Pick<Replica, "blob" | "clientId" | "name"> {
   return { blob, clientId, name };
 }
 
@@ -266,11 +268,11 @@ function replicaOf({ blob, clientId, name }: FileRecord, holder: Holder): Replic
     : { blob, clientId, name, node, state: "missing", lane: holder.lane };
 }
 
-function haveSamePresent(one: FileRecord, other: FileRecord): boolean {
+function haveSamePresentNodes(one: FileRecord, other: FileRecord): boolean {
   return presentNodes(one.holders).join() === presentNodes(other.holders).join();
 }
 
-function isSameWork(one: Holder, other: Holder): boolean {
+function needsSameTask(one: Holder, other: Holder): boolean {
   if (one.state === "present" || other.state === "present") return one.state === other.state;
   return one.lane === other.lane;
 }

@@ -58,19 +58,19 @@ export function encodeFieldsBefore(fields: Fields, last: Uint8Array): Uint8Array
  * Reads what `encodeFields` wrote.
  * @throws {DepositoError} `code`, when the bytes are not exactly one array that `parse` accepts.
  */
-export function decodeFields<T>(bytes: Uint8Array, code: ErrorCode, what: string, parse: (fields: Fields) => T): T {
+export function decodeFields<T>(bytes: Uint8Array, code: ErrorCode, subject: string, parse: (fields: Fields) => T): T {
   let value: unknown;
   try {
     // A Buffer of its own: the decoder makes byte fields of the same class, and leaves a property on what it reads.
     value = unpack(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (cause) {
-    throw new DepositoError(code, `${what} does not decode: it is not msgpack`, { cause });
+    throw new DepositoError(code, `${subject} does not decode: it is not msgpack`, { cause });
   }
   try {
     return parse(listOf(value));
   } catch (cause) {
     if (!(cause instanceof Malformed)) throw cause;
-    throw new DepositoError(code, `${what} does not decode: ${cause.message}`, { cause });
+    throw new DepositoError(code, `${subject} does not decode: ${cause.message}`, { cause });
   }
 }
 
@@ -82,7 +82,7 @@ function unpack(bytes: Buffer): unknown {
   if (isNativeAccelerationEnabled || !bytes.includes(byteOrderMark)) return unpackr.unpack(bytes);
   const cursor = new RowCursor(bytes);
   const value = cursor.any();
-  if (cursor.at !== bytes.length) throw new Error("bytes follow the value");
+  if (cursor.offset !== bytes.length) throw new Error("bytes follow the value");
   return value;
 }
 
@@ -92,7 +92,7 @@ export function malformed(expected: string, value: unknown): Malformed {
 }
 
 /** Names the field in the message of a `Malformed` error; any other error stays as it is. */
-export function inField(name: string, error: unknown): unknown {
+export function withFieldName(name: string, error: unknown): unknown {
   return error instanceof Malformed ? new Malformed(`${name}: ${error.message}`) : error;
 }
 
@@ -118,27 +118,27 @@ export function textOf(value: unknown, maxLength: number): string {
   return value;
 }
 
-export function truthOf(value: unknown): boolean {
+export function booleanOf(value: unknown): boolean {
   if (typeof value !== "boolean") throw malformed("true or false", value);
   return value;
 }
 
 /** A field that is either true or missing. */
-export function markOf(value: unknown): true {
+export function flagOf(value: unknown): true {
   if (value !== true) throw malformed("true", value);
   return value;
 }
 
 /** A whole number from 0. */
-export function wholeOf(value: unknown): number {
+export function integerOf(value: unknown): number {
   if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0) throw malformed("a whole number", value);
   return value;
 }
 
-/** The value of `all` at an encoded place; so `all` may only grow at its end. */
-export function choiceOf<T extends string>(value: unknown, all: readonly T[]): T {
-  const chosen = typeof value === "number" ? all[value] : undefined;
-  if (chosen === undefined) throw malformed(`one of ${all.join(", ")}`, value);
+/** The value of `values` at an encoded place; so `values` may only grow at its end. */
+export function choiceOf<T extends string>(value: unknown, values: readonly T[]): T {
+  const chosen = typeof value === "number" ? values[value] : undefined;
+  if (chosen === undefined) throw malformed(`one of ${values.join(", ")}`, value);
   return chosen;
 }
 
@@ -172,15 +172,15 @@ export function replicaCountOf(value: unknown): ReplicaCount {
 }
 
 export function logIndexOf(value: unknown): LogIndex {
-  return logIndex(wholeOf(value));
+  return logIndex(integerOf(value));
 }
 
 export function stagedOf(value: unknown): Staged {
-  return staged(wholeOf(value));
+  return staged(integerOf(value));
 }
 
 export function addressOf(host: unknown, port: unknown): Address {
-  return { host: textOf(host, 255), port: wholeOf(port) };
+  return { host: textOf(host, 255), port: integerOf(port) };
 }
 
 /** Parses every element, and refuses a list in which two have the same `key`. */
@@ -193,10 +193,11 @@ export function distinctOf<T>(value: unknown, parse: (element: unknown) => T, ke
 /** Most lists are of a few nodes, for which a Set costs more than comparing all pairs. */
 const maxComparedPairwise = 8;
 
-export function areDistinct<T>(all: readonly T[], key: (element: T) => string): boolean {
-  if (all.length > maxComparedPairwise) return new Set(all.map(key)).size === all.length;
-  for (let at = 1; at < all.length; at++)
-    for (let before = 0; before < at; before++) if (key(all[at] as T) === key(all[before] as T)) return false;
+export function areDistinct<T>(values: readonly T[], key: (element: T) => string): boolean {
+  if (values.length > maxComparedPairwise) return new Set(values.map(key)).size === values.length;
+  for (let index = 1; index < values.length; index++)
+    for (let before = 0; before < index; before++)
+      if (key(values[index] as T) === key(values[before] as T)) return false;
   return true;
 }
 

@@ -11,10 +11,10 @@
  */
 import { DepositoError } from "../base/errors.ts";
 import { DigestAccumulator } from "./digest.ts";
-import { clientIdAt, fileNameAt, type KeyRange } from "./key-space.ts";
-import { blobKey, blobKeyIn, isFileKey, isMetaKey, isTaskKey, rangesWithTasksOf } from "./keys.ts";
-import { type CatalogMeta, metaWrite, presentFormat, readMeta } from "./meta.ts";
-import { encodeBlob, isPresentMark, saysPresent } from "./row-codec.ts";
+import { clientIdOffset, fileNameOffset, type KeyRange } from "./key-space.ts";
+import { blobKey, blobKeyFromBytes, isFileKey, isMetaKey, isTaskKey, rangesWithTasksOf } from "./keys.ts";
+import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "./meta.ts";
+import { encodeBlob, isPresentCode, isPresentReplicaRow } from "./row-codec.ts";
 import { RowCursor } from "./row-cursor.ts";
 import { fileOfRow, type Row } from "./tables.ts";
 import type { CatalogView, Write } from "./types.ts";
@@ -22,12 +22,12 @@ import { uuidSizeBytes } from "./uuid-bytes.ts";
 
 const sha256SizeBytes = 32;
 
-export function isOfFirstFormat(view: CatalogView): boolean {
-  return readMeta(view).format < presentFormat;
+export function isFirstFormat(view: CatalogView): boolean {
+  return readMeta(view).format < currentFormat;
 }
 
 /** Makes the rows of a whole catalog those of the present format, some at a time. */
-export class FormatChange {
+export class FormatUpgrade {
   /**
    * The rows to go through. Most of a catalog are rows of present replicas, which say nothing that the files do not: a node's are passed over
    * where all are such.
@@ -39,29 +39,29 @@ export class FormatChange {
   #files = 0;
   #tasks = 0;
 
-  constructor(former: CatalogView) {
-    this.#meta = readMeta(former);
+  constructor(source: CatalogView) {
+    this.#meta = readMeta(source);
     const nodes = [...this.#meta.totals.nodes].filter(([, { missing, doomed }]) => missing + doomed > 0);
     this.ranges = rangesWithTasksOf(nodes.map(([node]) => node));
   }
 
   /** What is to be written for these. @throws {DepositoError} `catalog-damaged` */
-  rowsFor(former: readonly Row[]): readonly Write[] {
+  convert(source: readonly Row[]): readonly Write[] {
     const rows: Row[] = [];
-    for (const row of former) {
-      if (isMetaKey(row.key) || (isTaskKey(row.key) && saysPresent(row.value))) continue;
+    for (const row of source) {
+      if (isMetaKey(row.key) || (isTaskKey(row.key) && isPresentReplicaRow(row.value))) continue;
       rows.push(row);
       if (isTaskKey(row.key)) this.#tasks += 1;
       if (!isFileKey(row.key)) continue;
       this.#files += 1;
-      rows.push(blobOf(row));
+      rows.push(blobRowOf(row));
     }
     for (const { key, value } of rows) this.#digest.add(key, value);
     return rows;
   }
 
   /** The row that completes the catalog, once all others were looked at. @throws {DepositoError} `catalog-damaged`: some are not there. */
-  get lastRow(): Write {
+  get metaRow(): Write {
     const { files, nodes } = this.#meta.totals;
     const tasks = [...nodes.values()].reduce((sum, { missing, doomed }) => sum + missing + doomed, 0);
     if (this.#files !== files || this.#tasks !== tasks)
@@ -69,14 +69,14 @@ export class FormatChange {
         "catalog-damaged",
         `of ${files} files and ${tasks} tasks there are ${this.#files} and ${this.#tasks}`,
       );
-    return metaWrite({ ...this.#meta, digest: this.#digest.value, format: presentFormat });
+    return metaWrite({ ...this.#meta, digest: this.#digest.value, format: currentFormat });
   }
 }
 
 /** The row of a file's blob. @throws {DepositoError} `catalog-damaged` */
-function blobOf(row: Row): Row {
+function blobRowOf(row: Row): Row {
   try {
-    return copiedBlob(row);
+    return copyBlobRow(row);
   } catch {
     const file = fileOfRow(row); // which also says what is wrong
     return { key: blobKey(file.blob.blobId), value: encodeBlob(file) };
@@ -84,16 +84,16 @@ function blobOf(row: Row): Row {
 }
 
 /** What it says, the row of the file says in the same bytes: they are copied, not decoded. @throws what is written in another way */
-function copiedBlob({ key, value }: Row): Row {
+function copyBlobRow({ key, value }: Row): Row {
   const file = Buffer.from(value.buffer, value.byteOffset, value.length);
   const cursor = new RowCursor(file);
   cursor.listLength();
   const blobIdAt = cursor.bytes(uuidSizeBytes);
-  const factsAt = cursor.at;
-  cursor.pass(); // its size
+  const infoStart = cursor.offset;
+  cursor.skipValue(); // its size
   cursor.bytes(sha256SizeBytes);
-  const factsEnd = cursor.at;
-  for (let left = 5; left > 0; left -= 1) cursor.pass(); // from the media type to the times
+  const infoEnd = cursor.offset;
+  for (let remaining = 5; remaining > 0; remaining -= 1) cursor.skipValue(); // from the media type to the times
 
   const blob = Buffer.allocUnsafe(file.length + key.length + 8);
   let end = 0;
@@ -101,27 +101,27 @@ function copiedBlob({ key, value }: Row): Row {
     for (let at = start; at < stop; at += 1) blob[end++] = from[at] as number;
   };
   blob[end++] = 0x95;
-  copy(file, factsAt, factsEnd);
+  copy(file, infoStart, infoEnd);
   blob[end++] = 0xc4;
   blob[end++] = uuidSizeBytes;
-  copy(key, clientIdAt, fileNameAt);
-  end = writeTextLength(blob, end, key.length - fileNameAt);
-  copy(key, fileNameAt, key.length);
+  copy(key, clientIdOffset, fileNameOffset);
+  end = writeTextLength(blob, end, key.length - fileNameOffset);
+  copy(key, fileNameOffset, key.length);
   const nodesAt = end++;
   let nodes = 0;
-  for (let left = cursor.listLength(); left > 0; left -= 3) {
-    const nodeAt = cursor.at;
-    cursor.pass();
-    const nodeEnd = cursor.at;
-    if (isPresentMark(cursor.whole())) {
+  for (let remaining = cursor.listLength(); remaining > 0; remaining -= 3) {
+    const nodeAt = cursor.offset;
+    cursor.skipValue();
+    const nodeEnd = cursor.offset;
+    if (isPresentCode(cursor.integer())) {
       copy(file, nodeAt, nodeEnd);
       nodes += 1;
     }
-    cursor.pass();
+    cursor.skipValue();
   }
   if (nodes > 15) throw new Error("a longer list begins in another way");
   blob[nodesAt] = 0x90 + nodes;
-  return { key: blobKeyIn(file, blobIdAt), value: blob.subarray(0, end) };
+  return { key: blobKeyFromBytes(file, blobIdAt), value: blob.subarray(0, end) };
 }
 
 function writeTextLength(target: Buffer, at: number, length: number): number {

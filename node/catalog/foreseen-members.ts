@@ -11,10 +11,10 @@ import { encodeMembers } from "./member-codec.ts";
 import { refuseExpired } from "./recent-commands.ts";
 import { encodeLevel } from "./row-codec.ts";
 import { readMembers } from "./tables.ts";
-import type { Group, MemberRecord } from "./types.ts";
+import type { ClusterState, MemberRecord } from "./types.ts";
 
 /** The group at one place in the log. */
-export interface GroupAt extends Pick<Group, "members"> {
+export interface ClusterAtIndex extends Pick<ClusterState, "members"> {
   /** Undefined while there is no catalog to read it from. */
   readonly level?: number | undefined;
   readonly configuration: Configuration;
@@ -24,8 +24,8 @@ export interface GroupAt extends Pick<Group, "members"> {
  * The members that `entries` will have added once all of them are applied, decided as the catalog will. `entries` are
  * those of the log after `from` that may change members or configuration; `isKnown` recognises a repeated command.
  */
-export function foreseenMembers(
-  from: GroupAt,
+export function pendingMembers(
+  from: ClusterAtIndex,
   entries: readonly Entry[],
   isKnown: (id: CommandId) => boolean,
   windowEntries = commandWindowEntries,

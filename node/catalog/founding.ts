@@ -5,7 +5,7 @@ import { DigestAccumulator } from "./digest.ts";
 import { levelKey, membersKey } from "./keys.ts";
 import { firstLevel } from "./level.ts";
 import { encodeMembers } from "./member-codec.ts";
-import { type CatalogMeta, metaWrite, presentFormat, readMeta } from "./meta.ts";
+import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "./meta.ts";
 import { encodeLevel } from "./row-codec.ts";
 import { readMembers } from "./tables.ts";
 import { noTotals } from "./totals.ts";
@@ -31,7 +31,7 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
     configuration: configurationOf(members),
     digest: digest.value,
     totals: noTotals,
-    format: presentFormat,
+    format: currentFormat,
   };
   return { writes: [...rows, metaWrite(meta)], meta };
 }
@@ -43,17 +43,17 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
  */
 export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
   const before = readMeta(backup);
-  const former = readMembers(backup);
-  const present = founders(founding, before.applied.index);
-  const gone = former
-    .filter(({ id }) => !present.some((member) => member.id === id))
+  const previous = readMembers(backup);
+  const current = founders(founding, before.applied.index);
+  const lost = previous
+    .filter(({ id }) => !current.some((member) => member.id === id))
     .map((member): MemberRecord => ({ ...member, state: "lost" }));
-  const value = encodeMembers(sorted([...present, ...gone]));
+  const value = encodeMembers(sorted([...current, ...lost]));
   const digest = new DigestAccumulator(before.digest);
-  digest.remove(membersKey, encodeMembers(former));
+  digest.remove(membersKey, encodeMembers(previous));
   digest.add(membersKey, value);
   const { clusterId, clusterName } = founding;
-  const configuration = configurationOf(present);
+  const configuration = configurationOf(current);
   return [
     { key: membersKey, value },
     metaWrite({ ...before, clusterId, clusterName, configuration, digest: digest.value }),
@@ -62,7 +62,7 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
 
 function founders(founding: Founding, life: LogIndex): readonly MemberRecord[] {
   const members = founding.members.map(
-    (facts): MemberRecord => ({ ...facts, state: "member", away: false, life, collectionFence: staged(0) }),
+    (info): MemberRecord => ({ ...info, state: "member", away: false, life, collectionFence: staged(0) }),
   );
   invariant(new Set(members.map(({ id }) => id)).size === members.length, () => "two founding members with one id");
   return sorted(members);

@@ -11,12 +11,12 @@
  *   lost                   no                           the file is settled              likewise
  */
 import type { NodeId } from "../base/ids.ts";
-import { holdsAt } from "./level.ts";
-import { isThere, placementMembers, storingMembers } from "./members.ts";
-import type { FileRecord, Group, Holder, MemberRecord, ReplicaLane } from "./types.ts";
+import { hasFeature } from "./level.ts";
+import { isAvailable, placementMembers, storingMembers } from "./members.ts";
+import type { ClusterState, FileRecord, Holder, MemberRecord, ReplicaLane } from "./types.ts";
 import { spreadOverZones } from "./zones.ts";
 
-type Standing = "counted" | "beside" | "parting" | "gone";
+type HolderStatus = "counted" | "beside" | "parting" | "gone";
 
 /**
  * `holders` without surplus ones: missing ones go first, then present ones in zones that have others, then the last. Where `ranking`
@@ -25,25 +25,25 @@ type Standing = "counted" | "beside" | "parting" | "gone";
 export function trimHolders(
   holders: readonly Holder[],
   wanted: number,
-  group: Group,
+  cluster: ClusterState,
   ranking: readonly NodeId[] = [],
 ): readonly Holder[] {
-  const { members } = group;
-  const counted = holders.filter((holder) => standingOf(holder, members) === "counted");
-  const up = holdsAt(group.level, "zones choose what stays") ? knownUp(holders, ranking) : holders;
-  const kept = inOrderToStay(counted, group, up).slice(0, wanted);
+  const { members } = cluster;
+  const counted = holders.filter((holder) => holderStatusOf(holder, members) === "counted");
+  const up = hasFeature(cluster.level, "zoneAwareTrimming") ? knownUp(holders, ranking) : holders;
+  const kept = byKeepPriority(counted, cluster, up).slice(0, wanted);
   const verified = countPresent(kept.filter((holder) => up.includes(holder)));
-  let unnamed = wanted - kept.length;
+  let unassigned = wanted - kept.length;
   const placement = placementMembers(members);
-  const stayingNodes = holdsAt(group.level, "silent nodes count") ? storingMembers(members) : placement;
+  const stayingNodes = hasFeature(cluster.level, "silentNodesKeepReplicas") ? storingMembers(members) : placement;
   const possible = (nodes: readonly MemberRecord[]) => Math.min(wanted, Math.max(1, nodes.length));
   return holders.filter((holder) => {
     const isPresent = holder.state === "present";
-    switch (standingOf(holder, members)) {
+    switch (holderStatusOf(holder, members)) {
       case "counted":
         return kept.includes(holder);
       case "beside":
-        return isPresent ? verified < wanted : unnamed-- > 0;
+        return isPresent ? verified < wanted : unassigned-- > 0;
       case "parting":
       case "gone":
         return isPresent ? verified < possible(stayingNodes) : kept.length < possible(placement);
@@ -57,21 +57,21 @@ function knownUp(holders: readonly Holder[], ranking: readonly NodeId[]): readon
   return named.length > 0 ? named : holders;
 }
 
-function inOrderToStay(
+function byKeepPriority(
   counted: readonly Holder[],
-  { members, level }: Group,
+  { members, level }: ClusterState,
   up: readonly Holder[],
 ): readonly Holder[] {
   const present = counted.filter(({ state }) => state === "present");
   const missing = counted.filter(({ state }) => state === "missing");
-  if (!holdsAt(level, "zones choose what stays")) return [...present, ...missing];
+  if (!hasFeature(level, "zoneAwareTrimming")) return [...present, ...missing];
   const inZone = (holder: Holder) => ({ holder, zone: members.find(({ id }) => id === holder.node)?.zone ?? "" });
   const first = spreadOverZones(present.filter((holder) => up.includes(holder)).map(inZone));
   const others = present.filter((holder) => !up.includes(holder)).map(inZone);
-  const zonesOf = (some: typeof first) => some.map(({ zone }) => zone);
-  const made = [...first, ...spreadOverZones(others, zonesOf(first))];
-  const asked = spreadOverZones(missing.map(inZone), zonesOf(made));
-  return [...made, ...asked].map(({ holder }) => holder);
+  const zonesOf = (items: typeof first) => items.map(({ zone }) => zone);
+  const rankedPresent = [...first, ...spreadOverZones(others, zonesOf(first))];
+  const rankedMissing = spreadOverZones(missing.map(inZone), zonesOf(rankedPresent));
+  return [...rankedPresent, ...rankedMissing].map(({ holder }) => holder);
 }
 
 /**
@@ -89,15 +89,15 @@ export function growHolders(
 ): readonly Holder[] {
   const { ranking, members, lane } = grow;
   let counted = 0;
-  for (const holder of holders) if (standingOf(holder, members) === "counted") counted += 1;
+  for (const holder of holders) if (holderStatusOf(holder, members) === "counted") counted += 1;
   if (counted >= wanted) return holders;
   const placement = placementMembers(members).map(({ id }) => id);
   const grown = holders.map((holder) => {
-    if (counted >= wanted || !yields(holder) || !placement.includes(holder.node)) return holder;
+    if (counted >= wanted || !isYielding(holder) || !placement.includes(holder.node)) return holder;
     counted += 1;
     return { ...holder, yielding: false };
   });
-  for (const node of [...ranking.filter((each) => placement.includes(each)), ...placement]) {
+  for (const node of [...ranking.filter((candidate) => placement.includes(candidate)), ...placement]) {
     if (counted >= wanted) break;
     if (grown.some((holder) => holder.node === node)) continue;
     grown.push({ node, state: "missing", lane, damaged: false });
@@ -110,30 +110,31 @@ export function growHolders(
  * The holders that a file should have now, without lost nodes. Missing replicas go to nodes of `ranking`, and only then
  * to those that were asked before, which may be down. Of what is surplus, those stay that `ranking` names (`trimHolders`).
  */
-export function settleHolders(
+export function reconcileHolders(
   { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
   ranking: readonly NodeId[],
-  group: Group,
+  cluster: ClusterState,
 ): readonly Holder[] {
-  const { members } = group;
-  const made = holders.filter((holder) => holder.state === "present" && standingOf(holder, members) !== "gone");
-  const asked = holders.filter(({ state }) => state === "missing");
-  const lane = isWhole(made, replicas, members) ? "change" : "repair";
-  const all = [...ranking, ...asked.map(({ node }) => node)];
-  const named = growHolders(made, replicas, { ranking: all, members, lane }).map((holder) => {
-    const former = asked.find(({ node }) => node === holder.node);
-    return former === undefined ? holder : hastened(former, lane);
+  const { members } = cluster;
+  const present = holders.filter((holder) => holder.state === "present" && holderStatusOf(holder, members) !== "gone");
+  const missing = holders.filter(({ state }) => state === "missing");
+  const lane = isFullyReplicated(present, replicas, members) ? "change" : "repair";
+  const preferred = [...ranking, ...missing.map(({ node }) => node)];
+  const assigned = growHolders(present, replicas, { ranking: preferred, members, lane }).map((holder) => {
+    const previous = missing.find(({ node }) => node === holder.node);
+    return previous === undefined ? holder : withRepairPriority(previous, lane);
   });
   // Others take the place of those that could make one and are not named.
-  const waiting = asked.filter(
-    (former) => standingOf(former, members) !== "counted" && !named.some(({ node }) => node === former.node),
+  const waiting = missing.filter(
+    (previous) =>
+      holderStatusOf(previous, members) !== "counted" && !assigned.some(({ node }) => node === previous.node),
   );
-  return trimHolders([...named, ...waiting], replicas, group, ranking);
+  return trimHolders([...assigned, ...waiting], replicas, cluster, ranking);
 }
 
 /** The same holders, none of which yields to another: a move that is under way ends. */
 export function withoutMoves(holders: readonly Holder[]): readonly Holder[] {
-  return holders.map((holder) => (yields(holder) ? { ...holder, yielding: false } : holder));
+  return holders.map((holder) => (isYielding(holder) ? { ...holder, yielding: false } : holder));
 }
 
 /** The holders after `from` begins to yield to `to`; undefined if the file lacks replicas, or `from` has none. */
@@ -142,11 +143,11 @@ export function moveHolder(
   { from, to }: { readonly from: NodeId; readonly to: NodeId },
   members: readonly MemberRecord[],
 ): readonly Holder[] | undefined {
-  const counted = holders.filter((holder) => standingOf(holder, members) === "counted");
+  const counted = holders.filter((holder) => holderStatusOf(holder, members) === "counted");
   const isSettled = counted.length === holders.length && counted.length === replicas;
   const mayMove = counted.some(({ node }) => node === from) && !counted.some(({ node }) => node === to);
-  const isTaker = placementMembers(members).some(({ id }) => id === to);
-  if (!isSettled || countPresent(counted) < replicas || !mayMove || !isTaker) return undefined;
+  const isCandidate = placementMembers(members).some(({ id }) => id === to);
+  if (!isSettled || countPresent(counted) < replicas || !mayMove || !isCandidate) return undefined;
   const yielded = holders.map((holder) =>
     holder.node === from && holder.state === "present" ? { ...holder, yielding: true } : holder,
   );
@@ -163,15 +164,15 @@ export function countPresent(holders: readonly Holder[]): number {
 
 /** Whether a node that is up has a replica, as far as the group knows. */
 export function isReadable(holders: readonly Holder[], members: readonly MemberRecord[]): boolean {
-  const isOnOneThere = ({ node }: Holder) => members.some((member) => member.id === node && isThere(member));
-  return holders.some((holder) => holder.state === "present" && isOnOneThere(holder));
+  const isOnAvailableNode = ({ node }: Holder) => members.some((member) => member.id === node && isAvailable(member));
+  return holders.some((holder) => holder.state === "present" && isOnAvailableNode(holder));
 }
 
-function standingOf(holder: Holder, members: readonly MemberRecord[]): Standing {
+function holderStatusOf(holder: Holder, members: readonly MemberRecord[]): HolderStatus {
   const member = members.find(({ id }) => id === holder.node);
   switch (member?.state) {
     case "member":
-      return member.away || yields(holder) ? "beside" : "counted";
+      return member.away || isYielding(holder) ? "beside" : "counted";
     case "draining":
       return "beside";
     case "leaving":
@@ -182,17 +183,17 @@ function standingOf(holder: Holder, members: readonly MemberRecord[]): Standing 
   }
 }
 
-function yields(holder: Holder): holder is Extract<Holder, { state: "present" }> {
+function isYielding(holder: Holder): holder is Extract<Holder, { state: "present" }> {
   return holder.state === "present" && holder.yielding;
 }
 
 /** Whether nodes that are up have as many replicas as are wanted. */
-function isWhole(holders: readonly Holder[], replicas: number, members: readonly MemberRecord[]): boolean {
-  const there = holders.filter(({ node }) => members.some(({ id, away }) => id === node && !away));
-  return countPresent(there) >= replicas;
+function isFullyReplicated(holders: readonly Holder[], replicas: number, members: readonly MemberRecord[]): boolean {
+  const available = holders.filter(({ node }) => members.some(({ id, away }) => id === node && !away));
+  return countPresent(available) >= replicas;
 }
 
 /** The holder with its replica in the lane of repair, if that is wanted and the replica is missing: repair comes first. */
-function hastened(holder: Holder, lane: ReplicaLane): Holder {
+function withRepairPriority(holder: Holder, lane: ReplicaLane): Holder {
   return holder.state === "missing" && lane === "repair" ? { ...holder, lane } : holder;
 }

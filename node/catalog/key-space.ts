@@ -47,29 +47,29 @@ export const table = {
   lastReport: 0x18,
   client: 0x20,
   accessKey: 0x22,
-  provingKey: 0x24,
-  formerClient: 0x26,
+  keyBySecret: 0x24,
+  clientTombstone: 0x26,
   rules: 0x28,
   publications: 0x2a,
   publicName: 0x2c,
   folder: 0x2d,
   folderIndex: 0x2e,
   file: 0x30,
-  formerNull: 0x32,
+  nullVersion: 0x32,
   markers: 0x33,
-  ending: 0x34,
+  expiry: 0x34,
   event: 0x36,
   task: 0x40,
   blob: 0x44,
   command: 0x50,
   commandJournal: 0x52,
-  answer: 0x58,
-  answerJournal: 0x5a,
+  response: 0x58,
+  responseJournal: 0x5a,
   meta: 0xf0,
 };
 /** Where the two parts begin in the key of a file. */
-export const clientIdAt = 1;
-export const fileNameAt = clientIdAt + uuidSizeBytes;
+export const clientIdOffset = 1;
+export const fileNameOffset = clientIdOffset + uuidSizeBytes;
 
 export function uuidKey(tableByte: number, uuid: string): Buffer {
   const key = Buffer.allocUnsafe(1 + uuidSizeBytes);
@@ -79,10 +79,10 @@ export function uuidKey(tableByte: number, uuid: string): Buffer {
 }
 
 export function textKey(tableByte: number, clientId: ClientId, name: string): Buffer {
-  const key = Buffer.allocUnsafe(fileNameAt + Buffer.byteLength(name, "utf8"));
+  const key = Buffer.allocUnsafe(fileNameOffset + Buffer.byteLength(name, "utf8"));
   key[0] = tableByte;
   writeUuid(key, 1, clientId);
-  key.write(name, fileNameAt, "utf8");
+  key.write(name, fileNameOffset, "utf8");
   return key;
 }
 

@@ -1,11 +1,20 @@
 /** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. Keys may be shared, and are never changed. */
 import { isUtf8 } from "node:buffer";
 import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../base/ids.ts";
-import { asBuffer, damagedKey, fileNameAt, type KeyRange, prefixRange, table, textKey, uuidKey } from "./key-space.ts";
+import {
+  asBuffer,
+  damagedKey,
+  fileNameOffset,
+  type KeyRange,
+  prefixRange,
+  table,
+  textKey,
+  uuidKey,
+} from "./key-space.ts";
 import { commandWindowEntries } from "./limits.ts";
-import { type FileName, hiddenMark, parseStoredName } from "./names.ts";
+import { type FileName, hiddenPrefix, parseStoredName } from "./names.ts";
 import type { PublicName } from "./publications.ts";
-import type { SecretMark } from "./secret-mark.ts";
+import type { SecretFingerprint } from "./secret-mark.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "./uuid-bytes.ts";
 
 /** The number of rows for the recent commands up to level 3, some eight in each. */
@@ -33,12 +42,12 @@ export function accessKeyKey(keyId: ClientId): Uint8Array {
   return uuidKey(table.accessKey, keyId);
 }
 
-export function provingKeyKey(clientId: ClientId, mark: SecretMark): Uint8Array {
-  return Buffer.concat([uuidKey(table.provingKey, clientId), Buffer.from(mark, "hex")]);
+export function keyBySecretKey(clientId: ClientId, fingerprint: SecretFingerprint): Uint8Array {
+  return Buffer.concat([uuidKey(table.keyBySecret, clientId), Buffer.from(fingerprint, "hex")]);
 }
 
-export function formerClientKey(clientId: ClientId): Uint8Array {
-  return uuidKey(table.formerClient, clientId);
+export function clientTombstoneKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.clientTombstone, clientId);
 }
 
 export function rulesKey(clientId: ClientId): Uint8Array {
@@ -80,7 +89,7 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
 
 /** The prefix in a key of `folderRange` or `folderIndexRange`. */
 export function textAfterClient(key: Uint8Array): string {
-  return asBuffer(key).toString("utf8", fileNameAt);
+  return asBuffer(key).toString("utf8", fileNameOffset);
 }
 
 export function taskKey(node: NodeId, blobId: BlobId): Uint8Array {
@@ -97,11 +106,11 @@ export function blobKey(blobId: BlobId): Uint8Array {
   return uuidKey(table.blob, blobId);
 }
 
-/** The same, out of the 16 bytes of the id from `at` on. */
-export function blobKeyIn(bytes: Buffer, at: number): Uint8Array {
+/** The same, out of the 16 bytes of the id from `offset` on. */
+export function blobKeyFromBytes(bytes: Buffer, offset: number): Uint8Array {
   const key = Buffer.allocUnsafe(1 + uuidSizeBytes);
   key[0] = table.blob;
-  bytes.copy(key, 1, at, at + uuidSizeBytes);
+  bytes.copy(key, 1, offset, offset + uuidSizeBytes);
   return key;
 }
 
@@ -120,15 +129,15 @@ export function ringKey(tableByte: number, slot: number): Uint8Array {
   return key;
 }
 
-/** The slot of a row of `everyCommandSlot`; undefined for any other key. */
+/** The slot of a row of `commandJournalRange`; undefined for any other key. */
 export function commandSlotOf(key: Uint8Array): number | undefined {
   return key[0] === table.commandJournal && key.length === 3 ? asBuffer(key).readUInt16BE(1) : undefined;
 }
 
 /** The key of an answer, which replaces the one that is one window older: so their number is bounded. */
-export function answerKey(index: LogIndex): Uint8Array {
+export function responseKey(index: LogIndex): Uint8Array {
   const key = Buffer.allocUnsafe(5);
-  key[0] = table.answer;
+  key[0] = table.response;
   key.writeUInt32BE(index % commandWindowEntries, 1);
   return key;
 }
@@ -147,7 +156,7 @@ export function isTaskKey(key: Uint8Array): boolean {
 }
 
 export function isJournalKey(key: Uint8Array): boolean {
-  return key[0] === table.commandJournal || key[0] === table.answerJournal;
+  return key[0] === table.commandJournal || key[0] === table.responseJournal;
 }
 
 export function isMetaKey(key: Uint8Array): boolean {
@@ -161,27 +170,27 @@ export function isMembersKey(key: Uint8Array): boolean {
 /** The client of a key of the client table. @throws {DepositoError} `catalog-damaged` */
 export function parseClientKey(key: Uint8Array): ClientId {
   const bytes = asBuffer(key);
-  if (bytes[0] !== table.client || bytes.length !== fileNameAt || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
+  if (bytes[0] !== table.client || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
   return uuidText(bytes, 1) as ClientId;
 }
 
 /** The id of a row of `accessKeyRange`. @throws {DepositoError} `catalog-damaged` */
 export function parseAccessKeyKey(key: Uint8Array): ClientId {
   const bytes = asBuffer(key);
-  if (bytes[0] !== table.accessKey || bytes.length !== fileNameAt || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
+  if (bytes[0] !== table.accessKey || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
   return uuidText(bytes, 1) as ClientId;
 }
 
 /** The client and name of a key of the file table. @throws {DepositoError} `catalog-damaged` */
 export function parseFileKey(key: Uint8Array): { readonly clientId: ClientId; readonly name: FileName } {
-  const name = parseNameIn(key);
+  const name = parseFileKeyName(key);
   return { clientId: uuidText(key, 1) as ClientId, name };
 }
 
 /** The name alone of such a key. @throws {DepositoError} `catalog-damaged` */
-export function parseNameIn(key: Uint8Array): FileName {
+export function parseFileKeyName(key: Uint8Array): FileName {
   const bytes = asBuffer(key);
-  const name = bytes.subarray(fileNameAt);
+  const name = bytes.subarray(fileNameOffset);
   if (bytes[0] !== table.file || name.length === 0 || !isUuidV4(bytes, 1) || !isUtf8(name)) throw damagedKey(bytes);
   try {
     return parseStoredName(name.toString("utf8"));
@@ -209,19 +218,19 @@ export function parseBlobKey(key: Uint8Array): BlobId {
 
 /** All clients after `after`, or all. */
 export function clientRange(after: ClientId | undefined): KeyRange {
-  const whole = prefixRange(Buffer.of(table.client));
-  return after === undefined ? whole : { ...whole, from: keyAfter(clientKey(after)) };
+  const fullRange = prefixRange(Buffer.of(table.client));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(clientKey(after)) };
 }
 
 /** All further keys of all clients after `after`, or all. */
 export function accessKeyRange(after: ClientId | undefined): KeyRange {
-  const whole = prefixRange(Buffer.of(table.accessKey));
-  return after === undefined ? whole : { ...whole, from: keyAfter(accessKeyKey(after)) };
+  const fullRange = prefixRange(Buffer.of(table.accessKey));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(accessKeyKey(after)) };
 }
 
 /** Where the ids of a client's further keys are. */
-export function provingKeyRange(clientId: ClientId): KeyRange {
-  return prefixRange(uuidKey(table.provingKey, clientId));
+export function keyBySecretRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.keyBySecret, clientId));
 }
 
 /**
@@ -230,7 +239,7 @@ export function provingKeyRange(clientId: ClientId): KeyRange {
  */
 export function fileRange(clientId: ClientId, prefix: string, after: string | undefined): KeyRange {
   const { from: first, before } = prefixRange(fileKeyOf(clientId, prefix));
-  const from = prefix === "" ? afterFilePrefix(clientId, hiddenMark) : first;
+  const from = prefix === "" ? afterFilePrefix(clientId, hiddenPrefix) : first;
   const range = { from, before };
   return after === undefined ? range : rangeFrom(range, keyAfter(fileKeyOf(clientId, after)));
 }
@@ -257,27 +266,27 @@ export function blobRange(after: BlobId | undefined, through?: BlobId): KeyRange
 }
 
 /** All files of all clients after the key `after`, or all. */
-export function everyFile(after: Uint8Array | undefined): KeyRange {
-  const whole = prefixRange(Buffer.of(table.file));
-  return after === undefined ? whole : { ...whole, from: keyAfter(after) };
+export function allFilesRange(after: Uint8Array | undefined): KeyRange {
+  const fullRange = prefixRange(Buffer.of(table.file));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(after) };
 }
 
 /** The rows of the recent commands from level 4 on. */
-export const everyCommandSlot: KeyRange = prefixRange(Buffer.of(table.commandJournal));
+export const commandJournalRange: KeyRange = prefixRange(Buffer.of(table.commandJournal));
 
 /** The same at any level. */
-export const everyCommand: KeyRange = { from: Buffer.of(table.command), before: everyCommandSlot.before };
+export const recentCommandsRange: KeyRange = { from: Buffer.of(table.command), before: commandJournalRange.before };
 
 /** Every row of the catalog, its meta row included. */
-export const everyRow: KeyRange = { from: Buffer.of(0x00), before: Buffer.of(0xff) };
+export const allRowsRange: KeyRange = { from: Buffer.of(0x00), before: Buffer.of(0xff) };
 
 /** Every row but the tasks of nodes that are not among `nodes`, as ranges in their order. */
 export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[] {
   const tasks = prefixRange(Buffer.of(table.task));
   return [
-    { from: everyRow.from, before: tasks.from },
+    { from: allRowsRange.from, before: tasks.from },
     ...nodes.map((node) => prefixRange(taskPrefix(node))).toSorted((a, b) => Buffer.compare(a.from, b.from)),
-    { from: tasks.before, before: everyRow.before },
+    { from: tasks.before, before: allRowsRange.before },
   ];
 }
 
@@ -296,14 +305,14 @@ function taskPrefix(node: NodeId): Buffer {
 }
 
 function rangeBetween(
-  whole: KeyRange,
+  fullRange: KeyRange,
   keyOf: (blobId: BlobId) => Uint8Array,
   after: BlobId | undefined,
   through: BlobId | undefined,
 ): KeyRange {
   return {
-    from: after === undefined ? whole.from : keyAfter(keyOf(after)),
-    before: through === undefined ? whole.before : keyAfter(keyOf(through)),
+    from: after === undefined ? fullRange.from : keyAfter(keyOf(after)),
+    before: through === undefined ? fullRange.before : keyAfter(keyOf(through)),
   };
 }
 

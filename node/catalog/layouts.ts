@@ -3,18 +3,18 @@
  * strict readers of `fields.ts`.
  */
 import {
+  booleanOf,
   choiceOf,
   distinctOf,
   type Fields,
   fieldsOf,
-  inField,
+  integerOf,
   listOf,
   logIndexOf,
   nodeIdOf,
   optionalOf,
   stagedOf,
-  truthOf,
-  wholeOf,
+  withFieldName,
 } from "./fields.ts";
 
 /** How one value is written and read. */
@@ -27,28 +27,28 @@ export interface Field<T> {
 
 export type Layout<T> = { readonly [Name in keyof T]-?: Field<T[Name]> };
 
-export const same = <T>(read: (value: unknown) => T): Field<T> => ({ write: (value) => value, read });
+export const verbatim = <T>(read: (value: unknown) => T): Field<T> => ({ write: (value) => value, read });
 export const optional = <T>({ write, read }: Field<T>): Field<T | undefined> => ({
   write: (value) => (value === undefined ? undefined : write(value)),
   read: (value) => optionalOf(value, read),
 });
-export const many = <T>({ write, read }: Field<T>): Field<readonly T[]> => ({
+export const repeated = <T>({ write, read }: Field<T>): Field<readonly T[]> => ({
   write: (values) => values.map(write),
   read: (value) => listOf(value).map(read),
 });
 
-/** The place of the value in `all`, which may only grow at its end. */
-export const choice = <T extends string>(all: readonly T[]): Field<T> => ({
-  write: (value) => all.indexOf(value),
-  read: (value) => choiceOf(value, all),
+/** The place of the value in `choices`, which may only grow at its end. */
+export const choice = <T extends string>(choices: readonly T[]): Field<T> => ({
+  write: (value) => choices.indexOf(value),
+  read: (value) => choiceOf(value, choices),
 });
 
-export const whole = same(wholeOf);
-export const truth = same(truthOf);
-export const staged = same(stagedOf);
-export const node = same(nodeIdOf);
-export const logIndex = same(logIndexOf);
-export const distinctNodes = same<readonly ReturnType<typeof nodeIdOf>[]>((value) =>
+export const integer = verbatim(integerOf);
+export const bool = verbatim(booleanOf);
+export const staged = verbatim(stagedOf);
+export const node = verbatim(nodeIdOf);
+export const logIndex = verbatim(logIndexOf);
+export const distinctNodes = verbatim<readonly ReturnType<typeof nodeIdOf>[]>((value) =>
   distinctOf(value, nodeIdOf, (id) => id),
 );
 
@@ -78,12 +78,12 @@ export function writeRow(row: readonly Column[], value: object): unknown[] {
 }
 
 export function readRow(row: readonly Column[], list: Fields, into: Record<string, unknown>): object {
-  for (let place = 0; place < row.length; place += 1) {
-    const { key, read } = row[place] as Column;
+  for (let index = 0; index < row.length; index += 1) {
+    const { key, read } = row[index] as Column;
     try {
-      into[key] = read(list[place]);
+      into[key] = read(list[index]);
     } catch (error) {
-      throw inField(key, error);
+      throw withFieldName(key, error);
     }
   }
   return into;

@@ -7,13 +7,13 @@ import {
   fileAttributes,
   recordAttributes,
 } from "./attributes.ts";
-import { fileNameAt } from "./key-space.ts";
-import { fileKey, parseNameIn } from "./keys.ts";
+import { fileNameOffset } from "./key-space.ts";
+import { fileKey, parseFileKeyName } from "./keys.ts";
 import type { FileName } from "./names.ts";
 import { decodeFile, encodeFile, fileExtras } from "./row-codec.ts";
-import { isTruth, RowCursor, type Stretch } from "./row-cursor.ts";
+import { type ByteSlice, isBoolean, RowCursor } from "./row-cursor.ts";
 import type { Row } from "./tables.ts";
-import type { BlobFacts, Ending, FileRecord, Holder, Origin, Stay, WallMs } from "./types.ts";
+import type { BlobInfo, CurrentPeriod, FileRecord, Holder, Origin, VersionEnd, WallMs } from "./types.ts";
 import { uuidSizeBytes, uuidText } from "./uuid-bytes.ts";
 
 const sha256SizeBytes = 32;
@@ -27,7 +27,7 @@ export function listedFile(clientId: ClientId, { key, value }: Row, name?: FileN
   try {
     return new ListedFile(clientId, { key: asBuffer(key), value: asBuffer(value) }, name);
   } catch {
-    return decodeFile(clientId, name ?? parseNameIn(key), value); // which also says what is wrong
+    return decodeFile(clientId, name ?? parseFileKeyName(key), value); // which also says what is wrong
   }
 }
 
@@ -43,22 +43,22 @@ const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 const readModifiedAt = (cursor: RowCursor): WallMs | undefined =>
-  fileExtras.find("modifiedAt", cursor) ? cursor.whole() : undefined;
+  fileExtras.find("modifiedAt", cursor) ? cursor.integer() : undefined;
 const findAttribute = (name: keyof FileAttributes, cursor: RowCursor): boolean =>
   fileExtras.find("attributes", cursor) && fileAttributes.find(name, cursor);
 const shownAttributes = [...recordAttributes, "retention", "isHeld"] as const;
 const hasRecordAttributes = (cursor: RowCursor): boolean =>
   fileExtras.find("attributes", cursor) && fileAttributes.hasAny(shownAttributes, cursor);
-const readS3Tag = (cursor: RowCursor): Stretch | undefined =>
+const readS3Tag = (cursor: RowCursor): ByteSlice | undefined =>
   findAttribute("s3Tag", cursor) ? cursor.rawText() : undefined;
 const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
-  findAttribute("checksum", cursor) && cursor.listLength() > 0 ? checksumAlgorithms[cursor.whole()] : undefined;
+  findAttribute("checksum", cursor) && cursor.listLength() > 0 ? checksumAlgorithms[cursor.integer()] : undefined;
 
-const hasUsual = (cursor: RowCursor): boolean => fileExtras.find("hasUsualCount", cursor);
-const hasFurther = (cursor: RowCursor): boolean =>
+const hasDefaultCountField = (cursor: RowCursor): boolean => fileExtras.find("hasDefaultCount", cursor);
+const hasHistoryFields = (cursor: RowCursor): boolean =>
   fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
 /** The list of optional fields that most files have: their count is the usual one. */
-const onlyUsual = Buffer.of(0x92, 3, 0xc3);
+const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
 
 /** The buffer for placement keys. */
 let scratch = Buffer.allocUnsafeSlow(1024);
@@ -73,14 +73,14 @@ export class ListedFile implements FileRecord {
   readonly updatedAt: WallMs;
   readonly #key: Buffer;
   readonly #row: Buffer;
-  readonly #blobIdAt: number;
-  readonly #sha256At: number;
-  readonly #contentTypeAt: number;
-  readonly #replicasAt: number;
-  readonly #holdersAt: number;
-  readonly #extrasAt: number;
+  readonly #blobIdOffset: number;
+  readonly #sha256Offset: number;
+  readonly #contentTypeOffset: number;
+  readonly #replicasOffset: number;
+  readonly #holdersOffset: number;
+  readonly #extrasOffset: number;
   /** Nothing else is among the optional fields. */
-  readonly #hasOnlyUsual: boolean;
+  readonly #hasOnlyDefaultCount: boolean;
   #name: FileName | undefined;
   #record: FileRecord | undefined;
 
@@ -92,29 +92,30 @@ export class ListedFile implements FileRecord {
     this.#key = key;
     this.#name = name;
     this.#row = value;
-    this.#blobIdAt = cursor.bytes(uuidSizeBytes);
-    this.sizeBytes = cursor.whole();
-    this.#sha256At = cursor.bytes(sha256SizeBytes);
-    this.#contentTypeAt = cursor.at;
-    cursor.pass();
-    this.#replicasAt = cursor.at;
-    this.replicas = cursor.whole() as ReplicaCount;
-    this.version = cursor.whole() as Version;
-    this.createdAt = cursor.whole();
-    this.updatedAt = cursor.whole();
-    this.#holdersAt = cursor.at;
-    cursor.pass();
-    if ((length === 9) !== (cursor.at === value.length)) throw new Error("a row of another length");
-    this.#hasOnlyUsual = value.length - cursor.at === onlyUsual.length && value[cursor.at + 1] === onlyUsual[1];
-    this.#extrasAt = this.#hasOnlyUsual ? value.length : cursor.at;
+    this.#blobIdOffset = cursor.bytes(uuidSizeBytes);
+    this.sizeBytes = cursor.integer();
+    this.#sha256Offset = cursor.bytes(sha256SizeBytes);
+    this.#contentTypeOffset = cursor.offset;
+    cursor.skipValue();
+    this.#replicasOffset = cursor.offset;
+    this.replicas = cursor.integer() as ReplicaCount;
+    this.version = cursor.integer() as Version;
+    this.createdAt = cursor.integer();
+    this.updatedAt = cursor.integer();
+    this.#holdersOffset = cursor.offset;
+    cursor.skipValue();
+    if ((length === 9) !== (cursor.offset === value.length)) throw new Error("a row of another length");
+    this.#hasOnlyDefaultCount =
+      value.length - cursor.offset === onlyDefaultCount.length && value[cursor.offset + 1] === onlyDefaultCount[1];
+    this.#extrasOffset = this.#hasOnlyDefaultCount ? value.length : cursor.offset;
     guardAgainstSpread(this);
   }
 
   get name(): FileName {
-    return (this.#name ??= parseNameIn(this.#key));
+    return (this.#name ??= parseFileKeyName(this.#key));
   }
 
-  get blob(): BlobFacts {
+  get blob(): BlobInfo {
     return new ListedBlob(this);
   }
 
@@ -124,7 +125,7 @@ export class ListedFile implements FileRecord {
   }
 
   get holders(): readonly Holder[] {
-    return this.#whole.holders;
+    return this.#decoded.holders;
   }
 
   get modifiedAt(): WallMs | undefined {
@@ -132,39 +133,39 @@ export class ListedFile implements FileRecord {
   }
 
   get attributes(): FileAttributes | undefined {
-    return this.#whole.attributes;
+    return this.#decoded.attributes;
   }
 
-  get hasUsualCount(): true | undefined {
-    return this.#hasOnlyUsual || this.#optional(hasUsual) === true ? true : undefined;
+  get hasDefaultCount(): true | undefined {
+    return this.#hasOnlyDefaultCount || this.#optional(hasDefaultCountField) === true ? true : undefined;
   }
 
   get origin(): Origin | undefined {
-    return this.#optional(hasFurther) === true ? this.#whole.origin : undefined;
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.origin : undefined;
   }
 
-  get earlier(): readonly Stay[] | undefined {
-    return this.#optional(hasFurther) === true ? this.#whole.earlier : undefined;
+  get earlier(): readonly CurrentPeriod[] | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.earlier : undefined;
   }
 
   get renewedAt(): WallMs | undefined {
-    return this.#optional(hasFurther) === true ? this.#whole.renewedAt : undefined;
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.renewedAt : undefined;
   }
 
-  get ended(): Ending | undefined {
-    return this.#optional(hasFurther) === true ? this.#whole.ended : undefined;
+  get ended(): VersionEnd | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.ended : undefined;
   }
 
   get s3Version(): FileRecord["s3Version"] {
-    return this.#optional(hasFurther) === true ? this.#whole.s3Version : undefined;
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.s3Version : undefined;
   }
 
   get namedAt(): WallMs | undefined {
-    return this.#optional(hasFurther) === true ? this.#whole.namedAt : undefined;
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.namedAt : undefined;
   }
 
   get aclEpoch(): number | undefined {
-    return this.#whole.aclEpoch;
+    return this.#decoded.aclEpoch;
   }
 
   /** Whether there are attributes that its record shows. */
@@ -173,7 +174,7 @@ export class ListedFile implements FileRecord {
   }
 
   /** `attributes.s3Tag`. */
-  get rawS3Tag(): Stretch | undefined {
+  get rawS3Tag(): ByteSlice | undefined {
     return this.#optional(readS3Tag);
   }
 
@@ -182,38 +183,38 @@ export class ListedFile implements FileRecord {
     return this.#optional(readAlgorithm);
   }
 
-  get rawName(): Stretch {
-    return { bytes: this.#key, from: fileNameAt, to: this.#key.length };
+  get rawName(): ByteSlice {
+    return { bytes: this.#key, from: fileNameOffset, to: this.#key.length };
   }
 
-  get rawContentType(): Stretch {
-    return new RowCursor(this.#row, this.#contentTypeAt).rawText();
+  get rawContentType(): ByteSlice {
+    return new RowCursor(this.#row, this.#contentTypeOffset).rawText();
   }
 
-  get rawSha256(): Stretch {
-    return { bytes: this.#row, from: this.#sha256At, to: this.#sha256At + sha256SizeBytes };
+  get rawSha256(): ByteSlice {
+    return { bytes: this.#row, from: this.#sha256Offset, to: this.#sha256Offset + sha256SizeBytes };
   }
 
-  get rawBlobId(): Stretch {
-    return { bytes: this.#row, from: this.#blobIdAt, to: this.#blobIdAt + uuidSizeBytes };
+  get rawBlobId(): ByteSlice {
+    return { bytes: this.#row, from: this.#blobIdOffset, to: this.#blobIdOffset + uuidSizeBytes };
   }
 
   /** Equal for files with the same replica count, and with the same holders in the same order and state. */
   get placementKey(): string {
     const row = this.#row;
     if (scratch.length < row.length) scratch = Buffer.allocUnsafeSlow(2 * row.length);
-    const cursor = new RowCursor(row, this.#replicasAt);
-    cursor.pass();
-    let length = row.copy(scratch, 0, this.#replicasAt, cursor.at);
-    cursor.goTo(this.#holdersAt);
-    for (let left = cursor.listLength(); left > 0; left -= 3) {
-      const from = cursor.at;
-      cursor.pass();
-      cursor.pass();
+    const cursor = new RowCursor(row, this.#replicasOffset);
+    cursor.skipValue();
+    let length = row.copy(scratch, 0, this.#replicasOffset, cursor.offset);
+    cursor.seek(this.#holdersOffset);
+    for (let remaining = cursor.listLength(); remaining > 0; remaining -= 3) {
+      const from = cursor.offset;
+      cursor.skipValue();
+      cursor.skipValue();
       // For a present replica a unique number, which is left out; for a missing one whether it was found damaged.
-      const detailAt = cursor.at;
-      cursor.pass();
-      const to = isTruth(row[detailAt]) ? cursor.at : detailAt;
+      const detailOffset = cursor.offset;
+      cursor.skipValue();
+      const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;
       for (let at = from; at < to; at += 1) scratch[length++] = row[at] as number;
     }
     return scratch.toString("latin1", 0, length);
@@ -221,21 +222,21 @@ export class ListedFile implements FileRecord {
 
   /** Reads from the list of optional fields; undefined if there is none. */
   #optional<T>(read: (cursor: RowCursor) => T | undefined): T | undefined {
-    if (this.#extrasAt === this.#row.length) return undefined;
+    if (this.#extrasOffset === this.#row.length) return undefined;
     try {
-      return read(new RowCursor(this.#row, this.#extrasAt));
+      return read(new RowCursor(this.#row, this.#extrasOffset));
     } catch (error) {
       decodeFile(this.clientId, this.name, this.#row); // throws a better error
       throw error;
     }
   }
 
-  get #whole(): FileRecord {
+  get #decoded(): FileRecord {
     return (this.#record ??= decodeFile(this.clientId, this.name, this.#row));
   }
 }
 
-class ListedBlob implements BlobFacts {
+class ListedBlob implements BlobInfo {
   readonly #file: ListedFile;
 
   constructor(file: ListedFile) {

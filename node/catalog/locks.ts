@@ -6,7 +6,7 @@ import type { FileAttributes } from "./attributes.ts";
 import { refuse } from "./preconditions.ts";
 import type { FileRecord, Outcome, WallMs } from "./types.ts";
 
-type Locked = Pick<FileRecord, "attributes">;
+type Lockable = Pick<FileRecord, "attributes">;
 /** The times of a change of a file; see `expiryAt` in `command-types.ts`. */
 export interface CommandTime {
   readonly at: WallMs;
@@ -19,36 +19,36 @@ export function expiryTime({ at, expiryAt = at }: CommandTime): WallMs {
 }
 
 /** When something is asked, and whether by who may shorten a retention of the mode `governance`. */
-export interface AskedOfLock extends CommandTime {
-  readonly mayShorten?: true | undefined;
+export interface LockRequest extends CommandTime {
+  readonly bypassesGovernance?: true | undefined;
 }
 
 /** 0: it is not locked; infinite: until it is not held any more. */
-export function lockedUntil({ attributes }: Locked): WallMs {
+export function lockedUntil({ attributes }: Lockable): WallMs {
   return attributes?.isHeld === true ? Number.POSITIVE_INFINITY : (attributes?.retention?.until ?? 0);
 }
 
-export function isLocked(file: Locked, at: WallMs): boolean {
+export function isLocked(file: Lockable, at: WallMs): boolean {
   return lockedUntil(file) > at;
 }
 
 /** For what would end the bytes. */
-export function refuseByLock(file: Locked, asked: AskedOfLock): Outcome | undefined {
+export function refuseByLock(file: Lockable, request: LockRequest): Outcome | undefined {
   const { isHeld, retention } = file.attributes ?? {};
-  if (!isLocked(file, expiryTime(asked))) return undefined;
+  if (!isLocked(file, expiryTime(request))) return undefined;
   if (isHeld === true) return refuse("forbidden", "this version is under legal hold: end that first");
-  if (asked.mayShorten === true && retention?.mode === "governance") return undefined;
+  if (request.bypassesGovernance === true && retention?.mode === "governance") return undefined;
   return refuse("forbidden", `this version is locked until ${new Date(lockedUntil(file)).toISOString()}`);
 }
 
 /** A retention may always become longer. Another mode is another retention. */
 export function refuseShorterLock(
-  { attributes }: Locked,
+  { attributes }: Lockable,
   change: FileAttributes | undefined,
-  asked: AskedOfLock,
+  request: LockRequest,
 ): Outcome | undefined {
   const [before, after] = [attributes?.retention, change?.retention];
   if (before === undefined || after === undefined) return undefined;
   if (after.mode === before.mode && after.until >= before.until) return undefined;
-  return refuseByLock({ attributes: { retention: before } }, asked);
+  return refuseByLock({ attributes: { retention: before } }, request);
 }

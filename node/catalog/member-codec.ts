@@ -1,6 +1,7 @@
 /** The encoding of the member list in the catalog, and of a node's description of itself in commands. */
 import {
   addressOf,
+  booleanOf,
   choiceOf,
   decodeFields,
   distinctOf,
@@ -12,10 +13,9 @@ import {
   nodeIdOf,
   stagedOf,
   textOf,
-  truthOf,
   uuidField,
 } from "./fields.ts";
-import type { MemberFacts, MemberRecord, MemberRole, MemberState } from "./types.ts";
+import type { MemberInfo, MemberRecord, MemberRole, MemberState } from "./types.ts";
 
 const roles: readonly MemberRole[] = ["voter", "storage"];
 const states: readonly MemberState[] = ["member", "draining", "leaving", "lost"];
@@ -24,7 +24,7 @@ export function encodeMembers(members: readonly MemberRecord[]): Uint8Array {
   return encodeFields(
     members.map((member) => {
       const { state, away, life, collectionFence } = member;
-      return [memberFactsFields(member), states.indexOf(state), away, life, collectionFence];
+      return [memberInfoFields(member), states.indexOf(state), away, life, collectionFence];
     }),
   );
 }
@@ -36,11 +36,11 @@ export function decodeMembers(value: Uint8Array): readonly MemberRecord[] {
   );
 }
 
-export function memberFactsFields({ id, incarnation, role, zone, api, peer }: MemberFacts): Fields {
+export function memberInfoFields({ id, incarnation, role, zone, api, peer }: MemberInfo): Fields {
   return [id, uuidField(incarnation), roles.indexOf(role), zone, api.host, api.port, peer.host, peer.port];
 }
 
-export function memberFactsOf(value: unknown): MemberFacts {
+export function memberInfoOf(value: unknown): MemberInfo {
   const [id, incarnation, role, zone, apiHost, apiPort, peerHost, peerPort] = fieldsOf(value, 8);
   return {
     id: nodeIdOf(id),
@@ -53,11 +53,11 @@ export function memberFactsOf(value: unknown): MemberFacts {
 }
 
 function memberOf(value: unknown): MemberRecord {
-  const [facts, state, away, life, collectionFence] = fieldsOf(value, 5);
+  const [info, state, away, life, collectionFence] = fieldsOf(value, 5);
   return {
-    ...memberFactsOf(facts),
+    ...memberInfoOf(info),
     state: choiceOf(state, states),
-    away: truthOf(away),
+    away: booleanOf(away),
     life: logIndexOf(life),
     collectionFence: stagedOf(collectionFence),
   };

@@ -27,7 +27,7 @@ export function storingMembers(members: readonly MemberRecord[]): readonly Membe
 }
 
 /** Whether a member's replicas can be read, as far as the group knows. */
-export function isThere({ state, away }: Pick<MemberRecord, "state" | "away">): boolean {
+export function isAvailable({ state, away }: Pick<MemberRecord, "state" | "away">): boolean {
   return state !== "lost" && !away;
 }
 
@@ -41,14 +41,18 @@ export function isStaying({ state }: Pick<MemberRecord, "state">): boolean {
 }
 
 /** The member in this incarnation of its id; a command from or about another one is stale and changes nothing. */
-export function memberInLife(members: readonly MemberRecord[], node: NodeId, life: LogIndex): MemberRecord | undefined {
-  return members.find((member) => member.id === node && member.life === life);
+export function memberInEpoch(
+  members: readonly MemberRecord[],
+  node: NodeId,
+  epoch: LogIndex,
+): MemberRecord | undefined {
+  return members.find((member) => member.id === node && member.life === epoch);
 }
 
 /** The place of a node in consensus; `moving` while a joint configuration takes it from one to another. */
-export type Seat = "none" | "learner" | "moving" | "voter";
+export type RaftSeat = "none" | "learner" | "moving" | "voter";
 
-export function seatOf(node: NodeId, configuration: Configuration): Seat {
+export function seatOf(node: NodeId, configuration: Configuration): RaftSeat {
   const { voters, outgoing } = configuration;
   if (voters.includes(node) !== outgoing.includes(node) && outgoing.length > 0) return "moving";
   if (voters.includes(node)) return "voter";
@@ -56,15 +60,15 @@ export function seatOf(node: NodeId, configuration: Configuration): Seat {
 }
 
 /** The nodes that are being added, promoted or removed: while there is one, most other changes may not begin. */
-export function unsettledNodes(members: readonly MemberRecord[], configuration: Configuration): readonly NodeId[] {
-  const all = new Set([...members.map(({ id }) => id), ...membersOf(configuration)]);
-  return [...all].filter((node) => {
+export function nodesInTransition(members: readonly MemberRecord[], configuration: Configuration): readonly NodeId[] {
+  const nodes = new Set([...members.map(({ id }) => id), ...membersOf(configuration)]);
+  return [...nodes].filter((node) => {
     const member = members.find(({ id }) => id === node);
     return member === undefined || !isStaying(member) || seatOf(node, configuration) !== wantedSeat(member);
   });
 }
 
 /** The seat that a staying node should have. */
-export function wantedSeat({ role }: Pick<MemberRecord, "role">): Seat {
+export function wantedSeat({ role }: Pick<MemberRecord, "role">): RaftSeat {
   return role === "voter" ? "voter" : "learner";
 }

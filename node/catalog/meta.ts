@@ -9,18 +9,18 @@ import {
   encodeFields,
   type Fields,
   fieldsOf,
+  integerOf,
   malformed,
   textOf,
   uuidField,
-  wholeOf,
 } from "./fields.ts";
 import { metaKey } from "./keys.ts";
-import { distinctNodes, type Field, logIndex, node, rowOf, same, whole } from "./layouts.ts";
-import { openFieldsOf } from "./optional-fields.ts";
-import type { CatalogTotals, CatalogView, FormerTotals, NodeTotals, Write } from "./types.ts";
+import { distinctNodes, type Field, integer, logIndex, node, rowOf, verbatim } from "./layouts.ts";
+import { fieldsWithExtrasOf } from "./optional-fields.ts";
+import type { CatalogTotals, CatalogView, NodeTotals, NoncurrentTotals, Write } from "./types.ts";
 
 /** Of the rows that this build writes. The first release had none: its catalogs get this one at their first start (`first-format.ts`). */
-export const presentFormat = 2;
+export const currentFormat = 2;
 const firstFormat = 1;
 
 /** Facts about the whole catalog: one row, written with every apply. */
@@ -47,12 +47,18 @@ export function readMeta(view: CatalogView): CatalogMeta {
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no meta row");
   return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
     // First, because a newer format may have other fields.
-    const [format, former] = [knownFormat(wholeOf(fields[rowLength] ?? firstFormat)), fields[rowLength + 1]];
-    const all = former === undefined ? openFieldsOf(fields, rowLength) : fieldsOf(fields, rowLength + 2);
-    const meta = row.read(all.slice(0, rowLength));
+    const [format, noncurrent] = [
+      requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat)),
+      fields[rowLength + 1],
+    ];
+    const values = noncurrent === undefined ? fieldsWithExtrasOf(fields, rowLength) : fieldsOf(fields, rowLength + 2);
+    const meta = row.read(values.slice(0, rowLength));
     return {
       ...meta,
-      totals: { ...meta.totals, ...(former !== undefined && { former: ofFormer.read(former) }) },
+      totals: {
+        ...meta.totals,
+        ...(noncurrent !== undefined && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
+      },
       format,
     };
   });
@@ -60,43 +66,45 @@ export function readMeta(view: CatalogView): CatalogMeta {
 
 export function metaWrite(meta: CatalogMeta): Write {
   const { format, totals } = meta;
-  const former = totals.former === undefined ? [] : [ofFormer.write(totals.former)];
-  const behind = format === firstFormat ? [] : [format, ...former];
-  return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...behind]) };
+  const noncurrent = totals.noncurrent === undefined ? [] : [noncurrentTotalsField.write(totals.noncurrent)];
+  const trailing = format === firstFormat ? [] : [format, ...noncurrent];
+  return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing]) };
 }
 
-function knownFormat(format: number): number {
-  if (format <= presentFormat) return format;
+function requireKnownFormat(format: number): number {
+  if (format <= currentFormat) return format;
   throw new DepositoError(
     "data-directory-foreign",
-    `the data is of a newer deposito: format ${format}, and this one knows formats up to ${presentFormat}; start a newer one`,
+    `the data is of a newer deposito: format ${format}, and this one knows formats up to ${currentFormat}; start a newer one`,
   );
 }
 
-const lane = same((value) => {
-  const number = wholeOf(value);
+const lane = verbatim((value) => {
+  const number = integerOf(value);
   if (number >= 2 ** 32) throw malformed("32 bits", value);
   return number;
 });
-const ofFormer = rowOf<FormerTotals>({ files: whole, bytes: whole });
-const totals = { present: whole, missing: whole, doomed: whole, bytes: whole, missingBytes: whole };
-const ofNode = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
-const ofNodes: Field<ReadonlyMap<NodeId, NodeTotals>> = {
+const noncurrentTotalsField = rowOf<NoncurrentTotals>({ files: integer, bytes: integer });
+const totals = { present: integer, missing: integer, doomed: integer, bytes: integer, missingBytes: integer };
+const nodeTotalsField = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
+const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
   // In one order, however entries were cut into batches.
   write: (nodes) =>
     [...nodes.keys()].sort().map((id) => {
       const { present, missing, doomed, bytes, missingBytes } = nodes.get(id) as NodeTotals;
-      return ofNode.write({ node: id, present, missing, doomed, bytes, missingBytes });
+      return nodeTotalsField.write({ node: id, present, missing, doomed, bytes, missingBytes });
     }),
   read: (value) =>
-    new Map(distinctOf(value, ofNode.read, (each) => each.node).map(({ node: id, ...each }) => [id, each])),
+    new Map(
+      distinctOf(value, nodeTotalsField.read, (entry) => entry.node).map(({ node: id, ...entry }) => [id, entry]),
+    ),
 };
 
 const rowLength = 6;
 const row = rowOf<Omit<CatalogMeta, "format">>({
   clusterId: { write: uuidField, read: clusterIdOf },
-  clusterName: same((value) => textOf(value, 1024)),
-  applied: rowOf<LogPosition>({ index: logIndex, term: same((value) => term(wholeOf(value))) }),
+  clusterName: verbatim((value) => textOf(value, 1024)),
+  applied: rowOf<LogPosition>({ index: logIndex, term: verbatim((value) => term(integerOf(value))) }),
   configuration: rowOf<Configuration>({
     voters: distinctNodes,
     outgoing: distinctNodes,
@@ -110,18 +118,18 @@ const row = rowOf<Omit<CatalogMeta, "format">>({
       return [lane.read(a), lane.read(b), lane.read(c), lane.read(d)];
     },
   },
-  totals: rowOf<Omit<CatalogTotals, "former">>({
-    files: whole,
-    bytes: whole,
-    wanted: whole,
-    present: whole,
-    missing: whole,
-    damaged: whole,
-    unplaced: whole,
-    short: whole,
-    single: whole,
-    none: whole,
-    surplus: whole,
-    nodes: ofNodes,
+  totals: rowOf<Omit<CatalogTotals, "noncurrent">>({
+    files: integer,
+    bytes: integer,
+    wanted: integer,
+    present: integer,
+    missing: integer,
+    damaged: integer,
+    unplaced: integer,
+    short: integer,
+    single: integer,
+    none: integer,
+    surplus: integer,
+    nodes: nodesField,
   }),
 });

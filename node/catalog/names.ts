@@ -1,7 +1,7 @@
 import type { Brand } from "../base/brand.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { Version } from "../base/ids.ts";
-import type { Stretch } from "./row-cursor.ts";
+import type { ByteSlice } from "./row-cursor.ts";
 
 /** A file's name: 1 to 1088 bytes of UTF-8, `/` allowed inside and at its end; see `parseFileName`. */
 export type FileName = Brand<string, "FileName">;
@@ -17,10 +17,10 @@ const controlCharacter = /[\u0000-\u001f\u007f-\u009f]/;
  * The first character of hidden names, under which a door keeps its own files for a client. Clients cannot use such
  * names.
  */
-export const hiddenMark = "\u0001";
+export const hiddenPrefix = "\u0001";
 /** Also for the beginning of a name. */
 export function isHidden(name: string): boolean {
-  return name.startsWith(hiddenMark);
+  return name.startsWith(hiddenPrefix);
 }
 
 /**
@@ -37,7 +37,7 @@ export function parseFileName(text: string): FileName {
 
 /** A name that no client can give, and that no list shows. @throws {DepositoError} `invalid-name`, as `parseFileName` */
 export function hiddenName(text: string): FileName {
-  return `${hiddenMark}${parseFileName(text)}` as FileName;
+  return `${hiddenPrefix}${parseFileName(text)}` as FileName;
 }
 
 /**
@@ -47,55 +47,60 @@ export function hiddenName(text: string): FileName {
  *
  * No name has a NUL, so those of one name stand together, the newest first, and those of a folder in the order of its names.
  */
-const formerMark = `${hiddenMark}former/`;
+const noncurrentPrefix = `${hiddenPrefix}former/`;
 const versionDigits = 14;
-const formerEnd = new RegExp(`\\0[0-9a-f]{${versionDigits}}$`);
+const noncurrentSuffix = new RegExp(`\\0[0-9a-f]{${versionDigits}}$`);
 /** The longest name that a row can have, in characters. */
-export const maxStoredNameLength = formerMark.length + maxNameBytes + 1 + versionDigits;
+export const maxStoredNameLength = noncurrentPrefix.length + maxNameBytes + 1 + versionDigits;
 
 /** The name under which a file stays that was replaced or removed. */
-export function formerName(name: FileName, version: Version): FileName {
-  const left = (Number.MAX_SAFE_INTEGER - version).toString(16).padStart(versionDigits, "0");
-  return `${formerNames(name)}\0${left}` as FileName;
+export function noncurrentName(name: FileName, version: Version): FileName {
+  const inverted = (Number.MAX_SAFE_INTEGER - version).toString(16).padStart(versionDigits, "0");
+  return `${noncurrentPrefixOf(name)}\0${inverted}` as FileName;
 }
 
 /** What the former versions of all names begin with that begin with `prefix`. */
-export function formerNames(prefix: string): string {
-  return formerMark + prefix;
+export function noncurrentPrefixOf(prefix: string): string {
+  return noncurrentPrefix + prefix;
 }
 
 /** The same of one name alone. */
-export function formerNamesOf(name: FileName): string {
-  return `${formerNames(name)}\0`;
+export function noncurrentPrefixOfName(name: FileName): string {
+  return `${noncurrentPrefixOf(name)}\0`;
 }
 
 /** The name that a former version had; undefined for any other file. */
-export function nameBefore(name: FileName): FileName | undefined {
-  return name.startsWith(formerMark) ? (name.slice(formerMark.length, -1 - versionDigits) as FileName) : undefined;
+export function originalName(name: FileName): FileName | undefined {
+  return name.startsWith(noncurrentPrefix)
+    ? (name.slice(noncurrentPrefix.length, -1 - versionDigits) as FileName)
+    : undefined;
 }
 
 /** The version that `formerName` was given. */
-export function versionIn(formerName: FileName): Version {
-  return (Number.MAX_SAFE_INTEGER - Number.parseInt(formerName.slice(-versionDigits), 16)) as Version;
+export function versionInName(storedName: FileName): Version {
+  return (Number.MAX_SAFE_INTEGER - Number.parseInt(storedName.slice(-versionDigits), 16)) as Version;
 }
 
-/** The same as `nameBefore` in UTF-8: where the name stands that a file has, or had before it became a former version. */
-export function nameBytesBefore({ bytes, from, to }: Stretch): Stretch {
-  const isFormer = bytes[from] === hiddenMark.charCodeAt(0);
-  return isFormer ? { bytes, from: from + formerMark.length, to: to - 1 - versionDigits } : { bytes, from, to };
+/** The same as `originalName` in UTF-8: where the name stands that a file has, or had before it became a former version. */
+export function originalNameBytes({ bytes, from, to }: ByteSlice): ByteSlice {
+  const isNoncurrent = bytes[from] === hiddenPrefix.charCodeAt(0);
+  return isNoncurrent
+    ? { bytes, from: from + noncurrentPrefix.length, to: to - 1 - versionDigits }
+    : { bytes, from, to };
 }
 
 /** A name as the catalog has it, hidden ones too. @throws {DepositoError} `invalid-name` */
 export function parseStoredName(text: string): FileName {
   if (!isHidden(text)) return parseFileName(text);
-  if (!text.startsWith(formerMark) || !formerEnd.test(text)) return hiddenName(text.slice(hiddenMark.length));
-  parseFileName(text.slice(formerMark.length, -1 - versionDigits));
+  if (!text.startsWith(noncurrentPrefix) || !noncurrentSuffix.test(text))
+    return hiddenName(text.slice(hiddenPrefix.length));
+  parseFileName(text.slice(noncurrentPrefix.length, -1 - versionDigits));
   return text as FileName;
 }
 
 /** The lowest level of a group in which there may be such a name. */
 export function levelOfName(name: FileName): number {
-  if (controlCharacter.test(isHidden(name) ? name.slice(hiddenMark.length) : name)) return 3;
+  if (controlCharacter.test(isHidden(name) ? name.slice(hiddenPrefix.length) : name)) return 3;
   const isPlain = !isHidden(name) && !name.endsWith("/") && !name.includes("//");
   return isPlain && (name.length <= maxPlainNameBytes / 3 || Buffer.byteLength(name, "utf8") <= maxPlainNameBytes)
     ? 1

@@ -8,7 +8,7 @@
  * (`level.ts`), and no node writes it before. An unknown number is refused: it belongs to a level that this build does
  * not know, and a node that ignored it would come to another catalog than the others.
  */
-import { type Fields, fieldsOf, listOf, malformed, wholeOf } from "./fields.ts";
+import { type Fields, fieldsOf, integerOf, listOf, malformed } from "./fields.ts";
 import type { RowCursor } from "./row-cursor.ts";
 
 /** `number` is the field's number in the encoding, for ever. */
@@ -32,9 +32,9 @@ export class OptionalFields<T extends object> {
 
   constructor(definitions: Definitions<T>) {
     this.#definitions = definitions;
-    const all = Object.entries(definitions) as [keyof T, OptionalField<unknown>][];
+    const entries = Object.entries(definitions) as [keyof T, OptionalField<unknown>][];
     // All of one shape, whatever else their definitions have, so that the loops below stay monomorphic.
-    this.#inOrder = all
+    this.#inOrder = entries
       .map(([name, { number, level, write, read }]) => ({ name, number, level, write, read }))
       .toSorted((one, other) => one.number - other.number);
     this.#byNumber = new Map(this.#inOrder.map((field) => [field.number, field]));
@@ -58,7 +58,7 @@ export class OptionalFields<T extends object> {
   }
 
   /** Reads what `appendTo` added, which is undefined without a list, into `into`. */
-  readBehind<Into extends object>(list: unknown, into: Into): Into & T {
+  readTrailing<Into extends object>(list: unknown, into: Into): Into & T {
     if (list === undefined) return into as Into & T;
     if (listOf(list).length === 0) throw malformed("optional fields", list);
     return this.readList(list, into) as Into & T;
@@ -68,11 +68,11 @@ export class OptionalFields<T extends object> {
     const list = listOf(value);
     const values: Partial<Record<keyof T, unknown>> = into;
     let latest = 0;
-    for (let at = 0; at < list.length; at += 2) {
-      const number = wholeOf(list[at]);
+    for (let index = 0; index < list.length; index += 2) {
+      const number = integerOf(list[index]);
       const known = this.#byNumber.get(number);
       if (known === undefined || number <= latest) throw malformed("optional fields in their order", value);
-      values[known.name] = known.read(list[at + 1]);
+      values[known.name] = known.read(list[index + 1]);
       latest = number;
     }
     return values as T;
@@ -81,10 +81,10 @@ export class OptionalFields<T extends object> {
   /** Moves the cursor from the beginning of a list to the value of one field; false if it has none. */
   find(name: keyof T, cursor: RowCursor): boolean {
     const { number } = this.#definitions[name];
-    for (let left = cursor.listLength(); left > 0; left -= 2) {
-      const found = cursor.whole();
+    for (let remaining = cursor.listLength(); remaining > 0; remaining -= 2) {
+      const found = cursor.integer();
       if (found >= number) return found === number;
-      cursor.pass();
+      cursor.skipValue();
     }
     return false;
   }
@@ -92,9 +92,9 @@ export class OptionalFields<T extends object> {
   /** Whether the list at the cursor has any of these. */
   hasAny(names: readonly (keyof T)[], cursor: RowCursor): boolean {
     const numbers = names.map((name) => this.#definitions[name].number);
-    for (let left = cursor.listLength(); left > 0; left -= 2) {
-      if (numbers.includes(cursor.whole())) return true;
-      cursor.pass();
+    for (let remaining = cursor.listLength(); remaining > 0; remaining -= 2) {
+      if (numbers.includes(cursor.integer())) return true;
+      cursor.skipValue();
     }
     return false;
   }
@@ -112,37 +112,39 @@ export class OptionalFields<T extends object> {
 
 /** The same fields for a command that changes them: null removes one. */
 export function orNull<T extends object>(definitions: Definitions<T>): Definitions<OrNull<T>> {
-  const all = Object.entries<OptionalField<unknown>>(definitions as never).map(([name, { write, read, ...field }]) => {
-    const nullable = {
-      ...field,
-      write: (value: unknown) => (value === null ? null : write(value)),
-      read: (value: unknown) => (value === null ? null : read(value)),
-    };
-    return [name, nullable] as const;
-  });
-  return Object.fromEntries(all) as never;
+  const entries = Object.entries<OptionalField<unknown>>(definitions as never).map(
+    ([name, { write, read, ...field }]) => {
+      const nullable = {
+        ...field,
+        write: (value: unknown) => (value === null ? null : write(value)),
+        read: (value: unknown) => (value === null ? null : read(value)),
+      };
+      return [name, nullable] as const;
+    },
+  );
+  return Object.fromEntries(entries) as never;
 }
 /** Left out: it stays. */
 export type OrNull<T> = { readonly [Name in keyof T]?: Exclude<T[Name], undefined> | null | undefined };
 
-/** What is said of each folder, in their order, after the change of one; it goes where `isLeft` says that nothing is said of it any more. */
-export function changedFolder<T extends { readonly folder: string }>(
-  all: readonly T[],
+/** What is said of each folder, in their order, after the change of one; it goes where `hasSettings` says that nothing is said of it any more. */
+export function patchFolderList<T extends { readonly folder: string }>(
+  entries: readonly T[],
   folder: string,
   change: OrNull<Omit<T, "folder">>,
-  isLeft: (after: T) => boolean,
+  hasSettings: (after: T) => boolean,
 ): readonly T[] {
-  const former = all.find((each) => each.folder === folder);
-  const said = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
-  const fields = Object.entries({ ...former, ...said, folder }).filter(([, value]) => value !== null);
+  const previous = entries.find((item) => item.folder === folder);
+  const given = Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined));
+  const fields = Object.entries({ ...previous, ...given, folder }).filter(([, value]) => value !== null);
   const after = Object.fromEntries(fields) as T;
-  const others = all.filter((each) => each !== former);
-  if (!isLeft(after)) return others;
-  const bytesOf = (each: T) => Buffer.from(each.folder);
+  const others = entries.filter((item) => item !== previous);
+  if (!hasSettings(after)) return others;
+  const bytesOf = (item: T) => Buffer.from(item.folder);
   return [...others, after].toSorted((one, other) => Buffer.compare(bytesOf(one), bytesOf(other)));
 }
 
 /** An array of `length` fields, followed by the list of optional ones if there are any. */
-export function openFieldsOf(value: unknown, length: number): Fields {
+export function fieldsWithExtrasOf(value: unknown, length: number): Fields {
   return fieldsOf(value, Array.isArray(value) && value.length > length ? length + 1 : length);
 }

@@ -23,7 +23,7 @@ export class Overlay implements CatalogView {
   readonly #latest = new Map<number | undefined, OverlaidRow>();
 
   /** How often a row was written. */
-  written = 0;
+  writeCount = 0;
 
   constructor(view: CatalogView) {
     this.#view = view;
@@ -36,7 +36,7 @@ export class Overlay implements CatalogView {
   /** Undefined removes the row. `isNew`: there can be none below, which saves a look. Returns the key as a map's key. */
   write(key: Uint8Array, value: Uint8Array | undefined, isNew = false): string {
     const row = this.#row(key, isNew);
-    this.written += 1;
+    this.writeCount += 1;
     row.value = value;
     return row.text;
   }

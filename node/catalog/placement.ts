@@ -18,15 +18,15 @@ export interface Candidate {
   /** Free bytes; nodes without any come after all others. */
   readonly weight: number;
   /** Whether this is the door, whose copy does not go over the network. */
-  readonly door: boolean;
+  readonly isCoordinator: boolean;
   /** All of a lower tier come before those of a higher one; 0 if left out. */
   readonly tier?: number;
   /** Whether the node makes this replica already: then it comes first in its zone. */
-  readonly wasAsked?: boolean;
+  readonly isAssigned?: boolean;
 }
 
 /** The door counts as no fuller than the rest down to this share of their mean free space. */
-const doorShare = 0.9;
+const coordinatorMinShare = 0.9;
 
 /**
  * All candidates, best first. Pure: the same key and candidates give the same ranking, in whatever order they are given.
@@ -43,9 +43,9 @@ export function rankNodes(options: {
   const { key, candidates, taken = [] } = options;
   const ranked: Candidate[] = [];
   for (const tier of [...new Set(candidates.map(tierOf))].sort((one, other) => one - other)) {
-    const alike = candidates.filter((each) => tierOf(each) === tier);
+    const sameTier = candidates.filter((candidate) => tierOf(candidate) === tier);
     const zones = [...taken, ...ranked.map(({ zone }) => zone)];
-    ranked.push(...spreadOverZones(byScore(key, alike), zones));
+    ranked.push(...spreadOverZones(byScore(key, sameTier), zones));
   }
   return ranked.map(({ node }) => node);
 }
@@ -54,14 +54,14 @@ export function rankNodes(options: {
  * Ranked nodes for further replicas beside those on `holding`: the first ranking did not know which of its nodes would
  * fail.
  */
-export function rankBeside(
+export function rankAdditional(
   members: readonly Pick<MemberRecord, "id" | "zone">[],
   ranked: readonly NodeId[],
   holding: readonly NodeId[],
 ): readonly NodeId[] {
-  const placeOf = (node: NodeId) => ({ node, zone: members.find(({ id }) => id === node)?.zone ?? "" });
-  const taken = holding.map((node) => placeOf(node).zone);
-  return spreadOverZones(ranked.map(placeOf), taken).map(({ node }) => node);
+  const withZone = (node: NodeId) => ({ node, zone: members.find(({ id }) => id === node)?.zone ?? "" });
+  const taken = holding.map((node) => withZone(node).zone);
+  return spreadOverZones(ranked.map(withZone), taken).map(({ node }) => node);
 }
 
 function tierOf({ tier = 0, weight }: Candidate): number {
@@ -82,15 +82,15 @@ function compareScores(one: number, other: number): number {
 }
 
 function scoreOf(key: string, candidate: Candidate, candidates: readonly Candidate[]): number {
-  const { node, weight, door, wasAsked = false } = candidate;
-  if (wasAsked || (door && !isFuller(candidate, candidates))) return Number.POSITIVE_INFINITY;
+  const { node, weight, isCoordinator, isAssigned = false } = candidate;
+  if (isAssigned || (isCoordinator && !isFuller(candidate, candidates))) return Number.POSITIVE_INFINITY;
   return -weight / Math.log(uniformHashOf(key, node));
 }
 
-function isFuller(door: Candidate, candidates: readonly Candidate[]): boolean {
-  const rest = candidates.filter(({ node }) => node !== door.node);
+function isFuller(coordinator: Candidate, candidates: readonly Candidate[]): boolean {
+  const rest = candidates.filter(({ node }) => node !== coordinator.node);
   const mean = rest.reduce((sum, { weight }) => sum + weight, 0) / Math.max(1, rest.length);
-  return door.weight < doorShare * mean;
+  return coordinator.weight < coordinatorMinShare * mean;
 }
 
 /** Uniform in (0, 1), the same for the same key and node. */

@@ -1,5 +1,5 @@
 import type { Sha256, Version } from "../base/ids.ts";
-import { holdsAt } from "./level.ts";
+import { hasFeature } from "./level.ts";
 import type { FileRecord, Match, Outcome, Preconditions, RefusalCode } from "./types.ts";
 
 /** The tag of a file: its bytes. Quoted, as in the `ETag` field. */
@@ -17,15 +17,15 @@ export function recordTag(version: Version): string {
   return `"v${version}"`;
 }
 
-/** The same for the file of a name; `standing` is undefined if there is none. */
+/** The same for the file of a name; `existing` is undefined if there is none. */
 export function refuseByFile(
   preconditions: Preconditions,
-  standing: FileRecord | undefined,
+  existing: FileRecord | undefined,
   level: number,
 ): Outcome | undefined {
-  if (standing === undefined) return refuseByPreconditions(preconditions, undefined);
-  const alias = holdsAt(level, "a file has S3's tag too") ? s3Tag(standing) : undefined;
-  return refuseByPreconditions(preconditions, fileTag(standing.blob.sha256), alias);
+  if (existing === undefined) return refuseByPreconditions(preconditions, undefined);
+  const alias = hasFeature(level, "s3TagInPreconditions") ? s3Tag(existing) : undefined;
+  return refuseByPreconditions(preconditions, fileTag(existing.blob.sha256), alias);
 }
 
 /** The same for the record of a file, which names the file's tag, too. */
@@ -34,7 +34,7 @@ export function refuseByRecord(
   { version, blob }: Pick<FileRecord, "version" | "blob">,
   level: number,
 ): Outcome | undefined {
-  const alias = holdsAt(level, "an edit may name the bytes") ? fileTag(blob.sha256) : undefined;
+  const alias = hasFeature(level, "contentTagInEdits") ? fileTag(blob.sha256) : undefined;
   return refuseByPreconditions(preconditions, recordTag(version), alias);
 }
 
@@ -50,11 +50,11 @@ export function refuseByPreconditions(
 ): Outcome | undefined {
   const { ifMatch, ifNoneMatch } = preconditions;
   const holds = (match: Match) => matches(match, tag) || matches(match, alias);
-  const stands = tag === undefined ? "nothing stands there" : `what stands there has the tag ${tag}`;
+  const currentState = tag === undefined ? "nothing stands there" : `what stands there has the tag ${tag}`;
   if (ifMatch !== undefined && !holds(ifMatch))
-    return refuse("precondition-failed", `If-Match does not hold: ${stands}`);
-  if (ifNoneMatch !== undefined && holds(withoutWeakness(ifNoneMatch)))
-    return refuse("precondition-failed", `If-None-Match does not hold: ${stands}`);
+    return refuse("precondition-failed", `If-Match does not hold: ${currentState}`);
+  if (ifNoneMatch !== undefined && holds(withoutWeakPrefix(ifNoneMatch)))
+    return refuse("precondition-failed", `If-None-Match does not hold: ${currentState}`);
   return undefined;
 }
 
@@ -76,7 +76,7 @@ function matches(match: Match, tag: string | undefined): boolean {
   return match.type === "any" || match.tags.includes(tag);
 }
 
-function withoutWeakness(match: Match): Match {
+function withoutWeakPrefix(match: Match): Match {
   if (match.type === "any") return match;
   return { type: "tags", tags: match.tags.map((tag) => (tag.startsWith("W/") ? tag.slice(2) : tag)) };
 }

@@ -6,27 +6,27 @@
  */
 import type { Brand } from "../base/brand.ts";
 import type { ClientId } from "../base/ids.ts";
-import { decodeFields, encodeFields, fieldsOf, idOf, listOf, malformed, markOf, textOf, uuidField } from "./fields.ts";
+import { decodeFields, encodeFields, fieldsOf, flagOf, idOf, listOf, malformed, textOf, uuidField } from "./fields.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
-import { many, same } from "./layouts.ts";
+import { repeated, verbatim } from "./layouts.ts";
 import { maxAttributeLength } from "./limits.ts";
 import { maxNameBytes } from "./names.ts";
 import {
-  changedFolder,
   type Definitions,
+  fieldsWithExtrasOf,
   OptionalFields,
   type OrNull,
-  openFieldsOf,
   orNull,
+  patchFolderList,
 } from "./optional-fields.ts";
-import { Remembered } from "./remembered.ts";
+import { DecodeCache } from "./remembered.ts";
 import type { CatalogView } from "./types.ts";
 
 /** What everyone asks for: 3 to 63 characters, as in a bucket's name, which can be part of a host's. */
 export type PublicName = Brand<string, "PublicName">;
 
 /** What everyone may do in a folder. The names in it are without the folder's own. */
-export interface PublicTerms {
+export interface PublicationSettings {
   readonly name: PublicName;
   /** The files that everyone may read, as patterns with at most one `*`. */
   readonly reads?: readonly string[] | undefined;
@@ -45,12 +45,12 @@ export interface PublicTerms {
   /** What S3's settings of the bucket keep from being public, by their names. */
   readonly blocks?: readonly string[] | undefined;
 }
-export interface Publication extends PublicTerms {
+export interface Publication extends PublicationSettings {
   /** With `/` at its end. */
   readonly folder: string;
 }
 /** Without a name the folder is not public any more. */
-export type PublicationChange = OrNull<PublicTerms>;
+export type PublicationChange = OrNull<PublicationSettings>;
 
 const namePattern = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 
@@ -60,34 +60,34 @@ export function parsePublicName(text: string): PublicName | undefined {
 }
 
 const level = 3;
-const mark = { level, write: (value: true) => value, read: markOf } as const;
-const beginnings = { level, ...many(same((value) => textOf(value, maxNameBytes))) } as const;
-const text = (maxLength: number) => ({ level, ...same((value) => textOf(value, maxLength)) });
-const definitions: Definitions<PublicTerms> = {
-  name: { number: 1, level, ...same(publicNameOf) },
-  reads: { number: 2, ...beginnings },
-  lists: { number: 3, ...beginnings },
-  isListedByAcl: { number: 4, ...mark },
+const flag = { level, write: (value: true) => value, read: flagOf } as const;
+const prefixes = { level, ...repeated(verbatim((value) => textOf(value, maxNameBytes))) } as const;
+const text = (maxLength: number) => ({ level, ...verbatim((value) => textOf(value, maxLength)) });
+const definitions: Definitions<PublicationSettings> = {
+  name: { number: 1, level, ...verbatim(publicNameOf) },
+  reads: { number: 2, ...prefixes },
+  lists: { number: 3, ...prefixes },
+  isListedByAcl: { number: 4, ...flag },
   indexPage: { number: 5, ...text(maxNameBytes) },
   errorPage: { number: 6, ...text(maxNameBytes) },
   policy: { number: 7, ...text(maxAttributeLength) },
-  readsMarked: { number: 8, ...mark },
-  blocks: { number: 10, ...beginnings }, // a command has another field 9
+  readsMarked: { number: 8, ...flag },
+  blocks: { number: 10, ...prefixes }, // a command has another field 9
 };
-export const publicTerms = new OptionalFields(definitions);
+export const publicationFields = new OptionalFields(definitions);
 /** As a command has them. */
-export const changedTerms = orNull(definitions);
+export const publicationChangeFields = orNull(definitions);
 
-const remembered = new Remembered<readonly Publication[]>();
+const decodeCache = new DecodeCache<readonly Publication[]>();
 
 /** Those of a client, in the order of their folders. @throws {DepositoError} `catalog-damaged` */
 export function readPublications(view: CatalogView, clientId: ClientId): readonly Publication[] {
   const value = view.get(publicationsKey(clientId));
-  return value === undefined ? [] : remembered.of(value, () => decodePublications(value));
+  return value === undefined ? [] : decodeCache.getOrDecode(value, () => decodePublications(value));
 }
 
 /** Whose folder has a public name. @throws likewise */
-export function readOwner(view: CatalogView, name: PublicName): ClientId | undefined {
+export function readPublicNameOwner(view: CatalogView, name: PublicName): ClientId | undefined {
   return readPublicName(view, name)?.clientId;
 }
 
@@ -102,7 +102,7 @@ export function readPublicName(view: CatalogView, name: PublicName): PublicNameR
   const value = view.get(publicNameKey(name));
   if (value === undefined) return undefined;
   return decodeFields(value, "catalog-damaged", "a public name", (fields) => {
-    const [id, folder] = openFieldsOf(fields, 1);
+    const [id, folder] = fieldsWithExtrasOf(fields, 1);
     return { clientId: idOf(id), folder: folder === undefined ? undefined : textOf(folder, maxNameBytes) };
   });
 }
@@ -111,27 +111,27 @@ export function encodePublicName(clientId: ClientId, folder: string): Uint8Array
   return encodeFields([uuidField(clientId), folder]);
 }
 
-export function encodePublications(all: readonly Publication[]): Uint8Array {
-  return encodeFields(all.map((each) => [each.folder, publicTerms.list(each)]));
+export function encodePublications(publications: readonly Publication[]): Uint8Array {
+  return encodeFields(publications.map((entry) => [entry.folder, publicationFields.list(entry)]));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodePublications(value: Uint8Array): readonly Publication[] {
   return decodeFields(value, "catalog-damaged", "the public folders of a client", (list) =>
-    listOf(list).map((each) => {
-      const [folder, its] = fieldsOf(each, 2);
-      return { folder: textOf(folder, maxNameBytes), ...publicTerms.readList(its) };
+    listOf(list).map((entry) => {
+      const [folder, encoded] = fieldsOf(entry, 2);
+      return { folder: textOf(folder, maxNameBytes), ...publicationFields.readList(encoded) };
     }),
   );
 }
 
-/** `all` with the change of one folder. Where nothing is public any more, its name is free again. */
-export function changedPublications(
-  all: readonly Publication[],
+/** `publications` with the change of one folder. Where nothing is public any more, its name is free again. */
+export function patchPublications(
+  publications: readonly Publication[],
   folder: string,
   change: PublicationChange,
 ): readonly Publication[] {
-  return changedFolder(all, folder, change, ({ folder: _, name, blocks: __, ...rest }) => {
+  return patchFolderList(publications, folder, change, ({ folder: _, name, blocks: __, ...rest }) => {
     return name !== undefined && Object.keys(rest).length > 0;
   });
 }

@@ -4,16 +4,16 @@ import {
   checkedRow,
   commandAt,
   findInRow,
+  legacyRecordBytes,
   newerOf,
   type RecentCommand,
   recordBytes,
-  releasedRecordBytes,
 } from "./journal/command-rows.ts";
 import { commandRing } from "./journal/ring.ts";
-import { commandKey, commandRows, commandSlotOf, everyCommand, levelKey } from "./keys.ts";
+import { commandKey, commandRows, commandSlotOf, levelKey, recentCommandsRange } from "./keys.ts";
 import { hasJournal } from "./level.ts";
 import { refuse } from "./preconditions.ts";
-import { findReleasedCommand } from "./released/recent-commands.ts";
+import { findLegacyCommand } from "./released/recent-commands.ts";
 import { readLevel } from "./tables.ts";
 import type { CatalogReader, CatalogView, Outcome, Proposal } from "./types.ts";
 import { uuidSizeBytes } from "./uuid-bytes.ts";
@@ -25,20 +25,20 @@ export function isRecentCommand(view: CatalogView, id: CommandId): boolean {
 
 /** Where the command was decided; undefined when it was not, or so long ago that it may be forgotten. */
 export function indexOfCommand(view: CatalogView, id: CommandId): LogIndex | undefined {
-  return commandLike(view, id, uuidSizeBytes)?.index;
+  return findCommandByPrefix(view, id, uuidSizeBytes)?.index;
 }
 
 /** The newest command whose id has the same first bytes: 12 of them at least. */
-export function commandLike(view: CatalogView, id: CommandId, firstBytes: number): RecentCommand | undefined {
-  return hasJournal(readLevel(view)) ? findInJournal(view, id, firstBytes) : findReleasedCommand(view, id, firstBytes);
+export function findCommandByPrefix(view: CatalogView, id: CommandId, prefixBytes: number): RecentCommand | undefined {
+  return hasJournal(readLevel(view)) ? findInJournal(view, id, prefixBytes) : findLegacyCommand(view, id, prefixBytes);
 }
 
-/** `commandLike` from level 4 on. */
-export function findInJournal(view: CatalogView, id: CommandId, firstBytes: number): RecentCommand | undefined {
-  if (view.commands !== undefined) return view.commands.find(id, firstBytes);
+/** `findCommandByPrefix` from level 4 on. */
+export function findInJournal(view: CatalogView, id: CommandId, prefixBytes: number): RecentCommand | undefined {
+  if (view.commands !== undefined) return view.commands.find(id, prefixBytes);
   let found: RecentCommand | undefined;
   for (let slot = 0; slot < commandRing.slots; slot++)
-    found = newerOf(found, findInRow(view.get(commandRing.keyOf(slot)), recordBytes, id, firstBytes));
+    found = newerOf(found, findInRow(view.get(commandRing.keyOf(slot)), recordBytes, id, prefixBytes));
   return found;
 }
 
@@ -49,7 +49,7 @@ export async function fetchIndexOfCommand(
 ): Promise<LogIndex | undefined> {
   const levelRow = await fetchRow(levelKey);
   if (!hasJournal(readLevel({ get: () => levelRow })))
-    return findInRow(await fetchRow(commandKey(id)), releasedRecordBytes, id, uuidSizeBytes)?.index;
+    return findInRow(await fetchRow(commandKey(id)), legacyRecordBytes, id, uuidSizeBytes)?.index;
   for (let block = commandRing.blockOf(through); block >= commandRing.blockOf(from); block--) {
     const found = findInRow(await fetchRow(commandRing.keyOf(block)), recordBytes, id, uuidSizeBytes);
     if (found !== undefined) return found.index;
@@ -60,9 +60,9 @@ export async function fetchIndexOfCommand(
 /** The last command that was decided; undefined when there was none. */
 export async function newestCommand(catalog: CatalogReader): Promise<RecentCommand | undefined> {
   let newest: RecentCommand | undefined;
-  for (const { key, value } of await catalog.range({ ...everyCommand, limit: commandRows })) {
+  for (const { key, value } of await catalog.range({ ...recentCommandsRange, limit: commandRows })) {
     const isJournal = commandSlotOf(key) !== undefined;
-    const row = checkedRow(value, isJournal ? recordBytes : releasedRecordBytes);
+    const row = checkedRow(value, isJournal ? recordBytes : legacyRecordBytes);
     newest = newerOf(newest, commandAt(row, isJournal ? row.length - recordBytes : 0));
   }
   return newest;

@@ -1,10 +1,10 @@
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
-import { holdsAt } from "./level.ts";
+import { hasFeature } from "./level.ts";
 import { storingMembers } from "./members.ts";
 import { refuse } from "./preconditions.ts";
-import type { FileRecord, Group, Holder, MemberRecord, Outcome } from "./types.ts";
+import type { ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "./types.ts";
 
 /** Refuses a count higher than the number of members that store: all that are not drained or leaving. */
 export function refuseByCount(
@@ -12,23 +12,23 @@ export function refuseByCount(
   members: readonly MemberRecord[],
 ): Outcome | undefined {
   if (replicas === undefined) return undefined;
-  const most = storingMembers(members).length;
-  if (replicas <= most) return undefined;
+  const max = storingMembers(members).length;
+  if (replicas <= max) return undefined;
   return refuse(
     "replicas-out-of-range",
-    `${replicas} replicas were asked for; 1 to ${most} are possible, the number of nodes that store`,
+    `${replicas} replicas were asked for; 1 to ${max} are possible, the number of nodes that store`,
   );
 }
 
 /** The count of a file that names none: the usual one, or the number of members if that is lower. */
-export function defaultCount(usual: number, members: readonly MemberRecord[]): ReplicaCount {
-  const count = parseReplicaCount(Math.min(usual, storingMembers(members).length));
+export function cappedReplicaCount(defaultReplicas: number, members: readonly MemberRecord[]): ReplicaCount {
+  const count = parseReplicaCount(Math.min(defaultReplicas, storingMembers(members).length));
   invariant(count !== undefined, () => `no default count for ${members.length} members`);
   return count;
 }
 
 /** How many copies must be durable before a deposit is acknowledged: more than half of those that are possible. */
-export function enoughCopies(replicas: number, members: readonly MemberRecord[]): number {
+export function writeQuorum(replicas: number, members: readonly MemberRecord[]): number {
   return Math.floor(Math.min(replicas, storingMembers(members).length) / 2) + 1;
 }
 
@@ -37,11 +37,11 @@ export function recountHolders(
   record: FileRecord,
   replicas: ReplicaCount,
   ranking: readonly NodeId[],
-  group: Group,
+  cluster: ClusterState,
 ): readonly Holder[] {
   if (replicas === record.replicas) return record.holders;
-  const areSettled = holdsAt(group.level, "zones choose what stays");
+  const areSettled = hasFeature(cluster.level, "zoneAwareTrimming");
   const holders = areSettled ? withoutMoves(record.holders) : record.holders;
-  const trimmed = trimHolders(holders, replicas, group, ranking);
-  return growHolders(trimmed, replicas, { ranking, members: group.members, lane: "change" });
+  const trimmed = trimHolders(holders, replicas, cluster, ranking);
+  return growHolders(trimmed, replicas, { ranking, members: cluster.members, lane: "change" });
 }

@@ -4,17 +4,19 @@ import { invariant } from "../base/invariant.ts";
 import { attributeFields, attributesOf } from "./attributes.ts";
 import {
   areDistinct,
+  booleanOf,
   choiceOf,
   decodeFields,
   distinctOf,
   encodeFields,
   type Fields,
   fieldsOf,
+  flagOf,
   idOf,
+  integerOf,
   listOf,
   logIndexOf,
   malformed,
-  markOf,
   nodeIdOf,
   optionalOf,
   replicaCountOf,
@@ -22,43 +24,41 @@ import {
   sha256Of,
   stagedOf,
   textOf,
-  truthOf,
   uuidField,
-  wholeOf,
 } from "./fields.ts";
 import { presentNodes } from "./holders.ts";
-import { choice, many, rowOf, same, whole } from "./layouts.ts";
+import { choice, integer, repeated, rowOf, verbatim } from "./layouts.ts";
 import { maxContentTypeLength, maxLabelLength, maxSealedSecretBytes } from "./limits.ts";
 import { type FileName, maxStoredNameLength, parseStoredName } from "./names.ts";
-import { OptionalFields, openFieldsOf } from "./optional-fields.ts";
+import { fieldsWithExtrasOf, OptionalFields } from "./optional-fields.ts";
 import type {
-  BlobFacts,
+  BlobInfo,
   BlobRow,
   ClientRecord,
-  ClientTerms,
-  Ending,
+  ClientSettings,
+  CurrentPeriod,
   FileRecord,
   FolderTotals,
-  FormerTotals,
   Holder,
   LastReport,
+  NoncurrentTotals,
   Origin,
   ReplicaLane,
-  Stay,
   TaskRow,
   TaskState,
+  VersionEnd,
   WallMs,
 } from "./types.ts";
 
 /** A missing replica is written as its lane. 0 is a present one: in the first format these had rows here, too. */
-const taskMarks: readonly ("present" | "doomed" | ReplicaLane)[] = [
+const taskCodes: readonly ("present" | "doomed" | ReplicaLane)[] = [
   "present",
   "doomed",
   "repair",
   "change",
   "rebalance",
 ];
-const holderMarks: readonly ("present" | "yielding" | ReplicaLane)[] = [
+const holderCodes: readonly ("present" | "yielding" | ReplicaLane)[] = [
   "present",
   "yielding",
   "repair",
@@ -66,25 +66,25 @@ const holderMarks: readonly ("present" | "yielding" | ReplicaLane)[] = [
   "rebalance",
 ];
 
-const endings: readonly Ending["how"][] = ["replaced", "removed"];
+const endReasons: readonly VersionEnd["how"][] = ["replaced", "removed"];
 
-const clientTerms = new OptionalFields<ClientTerms>({
-  isDisabled: { number: 1, level: 2, write: (value) => value, read: markOf },
-  quotaBytes: { number: 2, level: 2, write: (value) => value, read: wholeOf },
+const clientExtras = new OptionalFields<ClientSettings>({
+  isDisabled: { number: 1, level: 2, write: (value) => value, read: flagOf },
+  quotaBytes: { number: 2, level: 2, write: (value) => value, read: integerOf },
   sealedSecret: { number: 3, level: 2, write: (value) => value, read: sealedSecretOf },
-  usedAt: { number: 4, level: 3, write: (value) => value, read: wholeOf },
-  hasRules: { number: 5, level: 3, write: (value) => value, read: markOf },
-  former: { number: 6, level: 3, ...rowOf<FormerTotals>({ files: whole, bytes: whole }) },
-  forgottenTo: { number: 7, level: 3, write: (value) => value, read: wholeOf },
-  versionBytes: { number: 8, level: 4, ...whole },
-  folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: whole, changedBy: same(logIndexOf) }) },
+  usedAt: { number: 4, level: 3, write: (value) => value, read: integerOf },
+  hasRules: { number: 5, level: 3, write: (value) => value, read: flagOf },
+  noncurrent: { number: 6, level: 3, ...rowOf<NoncurrentTotals>({ files: integer, bytes: integer }) },
+  evictedUpTo: { number: 7, level: 3, write: (value) => value, read: integerOf },
+  versionBytes: { number: 8, level: 4, ...integer },
+  folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: integer, changedBy: verbatim(logIndexOf) }) },
 });
 export const fileExtras = new OptionalFields<
   Pick<
     FileRecord,
     | "modifiedAt"
     | "attributes"
-    | "hasUsualCount"
+    | "hasDefaultCount"
     | "origin"
     | "ended"
     | "earlier"
@@ -94,16 +94,20 @@ export const fileExtras = new OptionalFields<
     | "aclEpoch"
   >
 >({
-  modifiedAt: { number: 1, level: 2, write: (value) => value, read: wholeOf },
+  modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
   attributes: { number: 2, level: 2, write: attributeFields, read: attributesOf },
-  hasUsualCount: { number: 3, level: 3, write: (value) => value, read: markOf },
-  origin: { number: 4, level: 3, ...rowOf<Origin>({ version: same(versionOf), at: whole }) },
-  renewedAt: { number: 7, level: 3, write: (value) => value, read: wholeOf },
-  earlier: { number: 6, level: 3, ...many(rowOf<Stay>({ from: whole, to: whole, how: choice(endings) })) },
-  ended: { number: 5, level: 3, ...rowOf<Ending>({ how: choice(endings), at: whole }) },
+  hasDefaultCount: { number: 3, level: 3, write: (value) => value, read: flagOf },
+  origin: { number: 4, level: 3, ...rowOf<Origin>({ version: verbatim(versionOf), at: integer }) },
+  renewedAt: { number: 7, level: 3, write: (value) => value, read: integerOf },
+  earlier: {
+    number: 6,
+    level: 3,
+    ...repeated(rowOf<CurrentPeriod>({ from: integer, to: integer, how: choice(endReasons) })),
+  },
+  ended: { number: 5, level: 3, ...rowOf<VersionEnd>({ how: choice(endReasons), at: integer }) },
   s3Version: { number: 8, level: 3, ...choice(["own", "null", "over"]) },
-  namedAt: { number: 9, level: 4, ...whole },
-  aclEpoch: { number: 10, level: 4, ...whole },
+  namedAt: { number: 9, level: 4, ...integer },
+  aclEpoch: { number: 10, level: 4, ...integer },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {
@@ -111,26 +115,26 @@ export function encodeClient(client: ClientRecord): Uint8Array {
   invariant(files >= 0 && bytes >= 0 && replicaBytes >= 0, () => `counters ${files}, ${bytes}, ${replicaBytes}`);
   const { secretHash, label, createdAt } = client;
   const fields: unknown[] = [sha256Field(secretHash), label, files, bytes, replicaBytes, createdAt];
-  return encodeFields(clientTerms.appendTo(fields, client));
+  return encodeFields(clientExtras.appendTo(fields, client));
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeClient(clientId: ClientId, value: Uint8Array): ClientRecord {
   return decodeFields(value, "catalog-damaged", `the client ${clientId}`, (fields) => {
-    const [secretHash, label, files, bytes, replicaBytes, createdAt, terms] = openFieldsOf(fields, 6);
-    return clientTerms.readBehind(terms, {
+    const [secretHash, label, files, bytes, replicaBytes, createdAt, extras] = fieldsWithExtrasOf(fields, 6);
+    return clientExtras.readTrailing(extras, {
       clientId,
       secretHash: sha256Of(secretHash),
       label: optionalOf(label, (text) => textOf(text, maxLabelLength)),
-      files: wholeOf(files),
-      bytes: wholeOf(bytes),
-      replicaBytes: wholeOf(replicaBytes),
-      createdAt: wholeOf(createdAt),
+      files: integerOf(files),
+      bytes: integerOf(bytes),
+      replicaBytes: integerOf(replicaBytes),
+      createdAt: integerOf(createdAt),
     });
   });
 }
 
-export function encodeFormerClient(removedAt: WallMs): Uint8Array {
+export function encodeClientTombstone(removedAt: WallMs): Uint8Array {
   return encodeFields([removedAt]);
 }
 
@@ -165,17 +169,18 @@ export function fileFields(record: FileRecord): Fields {
 }
 
 export function fileOf(clientId: ClientId, name: FileName, value: unknown): FileRecord {
-  const fields = openFieldsOf(value, 9);
-  const [blobId, sizeBytes, sha256, contentType, replicas, at, createdAt, updatedAt, holders, extras] = fields;
-  return fileExtras.readBehind(extras, {
+  const fields = fieldsWithExtrasOf(value, 9);
+  const [blobId, sizeBytes, sha256, contentType, replicas, recordVersion, createdAt, updatedAt, holders, extras] =
+    fields;
+  return fileExtras.readTrailing(extras, {
     clientId,
     name,
-    blob: { blobId: idOf(blobId), sizeBytes: wholeOf(sizeBytes), sha256: sha256Of(sha256) },
+    blob: { blobId: idOf(blobId), sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) },
     contentType: textOf(contentType, maxContentTypeLength),
     replicas: replicaCountOf(replicas),
-    version: versionOf(at),
-    createdAt: wholeOf(createdAt),
-    updatedAt: wholeOf(updatedAt),
+    version: versionOf(recordVersion),
+    createdAt: integerOf(createdAt),
+    updatedAt: integerOf(updatedAt),
     holders: holdersOf(holders),
   });
 }
@@ -190,14 +195,14 @@ export function fileNameOf(value: unknown): FileName {
   }
 }
 
-export function encodeFormerNull(version: Version): Uint8Array {
+export function encodeNullVersionRow(version: Version): Uint8Array {
   return encodeFields([version]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
-export function decodeFormerNull(value: Uint8Array): Version {
-  const what = "the row of a `null` version";
-  return decodeFields(value, "catalog-damaged", what, (fields) => version(wholeOf(fieldsOf(fields, 1)[0])));
+export function decodeNullVersionRow(value: Uint8Array): Version {
+  const subject = "the row of a `null` version";
+  return decodeFields(value, "catalog-damaged", subject, (fields) => version(integerOf(fieldsOf(fields, 1)[0])));
 }
 
 export function encodeLevel(level: number): Uint8Array {
@@ -206,7 +211,7 @@ export function encodeLevel(level: number): Uint8Array {
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeLevel(value: Uint8Array): number {
-  return decodeFields(value, "catalog-damaged", "the level", (fields) => wholeOf(fieldsOf(fields, 1)[0]));
+  return decodeFields(value, "catalog-damaged", "the level", (fields) => integerOf(fieldsOf(fields, 1)[0]));
 }
 
 export function encodeLastReport({ life, position }: LastReport): Uint8Array {
@@ -217,7 +222,7 @@ export function encodeLastReport({ life, position }: LastReport): Uint8Array {
 export function decodeLastReport(node: NodeId, value: Uint8Array): LastReport {
   return decodeFields(value, "catalog-damaged", `the last report of ${node}`, (fields) => {
     const [life, position] = fieldsOf(fields, 2);
-    return { node, life: logIndexOf(life), position: wholeOf(position) };
+    return { node, life: logIndexOf(life), position: integerOf(position) };
   });
 }
 
@@ -231,7 +236,7 @@ export function decodeBlob(blobId: BlobId, value: Uint8Array): BlobRow {
   return decodeFields(value, "catalog-damaged", `the blob ${blobId}`, (fields) => {
     const [sizeBytes, sha256, clientId, name, present] = fieldsOf(fields, 5);
     return {
-      blob: { blobId, sizeBytes: wholeOf(sizeBytes), sha256: sha256Of(sha256) },
+      blob: { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) },
       clientId: idOf(clientId),
       name: fileNameOf(name),
       present: distinctOf(present, nodeIdOf, (node) => node),
@@ -243,7 +248,7 @@ export function decodeBlob(blobId: BlobId, value: Uint8Array): BlobRow {
  * Whether the row of a blob has `node` as a present holder, without decoding all of it. @throws {DepositoError}
  * `catalog-damaged`
  */
-export function isPresentBy(value: Uint8Array, node: NodeId): boolean {
+export function isPresentOn(value: Uint8Array, node: NodeId): boolean {
   return decodeFields(value, "catalog-damaged", "a blob", (fields) => listOf(fieldsOf(fields, 5)[4]).includes(node));
 }
 
@@ -254,7 +259,7 @@ export function encodeTask(row: TaskRow): Uint8Array {
     sha256Field(blob.sha256),
     uuidField(clientId),
     name,
-    taskMarks.indexOf(row.state === "missing" ? row.lane : row.state),
+    taskCodes.indexOf(row.state === "missing" ? row.lane : row.state),
   ]);
 }
 
@@ -262,38 +267,38 @@ export function encodeTask(row: TaskRow): Uint8Array {
 export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): TaskRow {
   return decodeFields(value, "catalog-damaged", `the task of ${node} with ${blobId}`, (fields) => {
     const [sizeBytes, sha256, clientId, name, state] = fieldsOf(fields, 5);
-    const blob: BlobFacts = { blobId, sizeBytes: wholeOf(sizeBytes), sha256: sha256Of(sha256) };
+    const blob: BlobInfo = { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) };
     return {
       node,
       blob,
       clientId: idOf(clientId),
       name: fileNameOf(name),
-      ...taskStateOf(choiceOf(state, taskMarks)),
+      ...taskStateOf(choiceOf(state, taskCodes)),
     };
   });
 }
 
 /** Whether a row of the first format calls its replica present; without decoding it: the mark comes last, and is a single byte. */
-export function saysPresent(value: Uint8Array): boolean {
-  return value.at(-1) === taskMarks.indexOf("present");
+export function isPresentReplicaRow(value: Uint8Array): boolean {
+  return value.at(-1) === taskCodes.indexOf("present");
 }
 
-function taskStateOf(mark: "present" | "doomed" | ReplicaLane): TaskState {
-  if (mark === "present") throw malformed("a task", mark);
-  return mark === "doomed" ? { state: mark } : { state: "missing", lane: mark };
+function taskStateOf(code: "present" | "doomed" | ReplicaLane): TaskState {
+  if (code === "present") throw malformed("a task", code);
+  return code === "doomed" ? { state: code } : { state: "missing", lane: code };
 }
 
 /** Whether the mark after a node's name in the row of a file means a present replica. */
-export function isPresentMark(mark: number): boolean {
-  return mark <= holderMarks.indexOf("yielding");
+export function isPresentCode(code: number): boolean {
+  return code <= holderCodes.indexOf("yielding");
 }
 
 function holderFields(holders: readonly Holder[]): Fields {
   const fields: unknown[] = [];
   for (const holder of holders) {
     const { node } = holder;
-    if (holder.state === "missing") fields.push(node, holderMarks.indexOf(holder.lane), holder.damaged);
-    else fields.push(node, holderMarks.indexOf(holder.yielding ? "yielding" : "present"), holder.staged);
+    if (holder.state === "missing") fields.push(node, holderCodes.indexOf(holder.lane), holder.damaged);
+    else fields.push(node, holderCodes.indexOf(holder.yielding ? "yielding" : "present"), holder.staged);
   }
   return fields;
 }
@@ -301,14 +306,14 @@ function holderFields(holders: readonly Holder[]): Fields {
 export function holdersOf(value: unknown): readonly Holder[] {
   const flat = listOf(value);
   const holders: Holder[] = [];
-  for (let at = 0; at < flat.length; at += 3) {
-    const node = nodeIdOf(flat[at]);
+  for (let index = 0; index < flat.length; index += 3) {
+    const node = nodeIdOf(flat[index]);
     if (holders.some((holder) => holder.node === node)) throw malformed("distinct holders", value);
-    const mark = choiceOf(flat[at + 1], holderMarks);
-    const detail = flat[at + 2];
-    if (mark === "present" || mark === "yielding")
-      holders.push({ node, state: "present", staged: stagedOf(detail), yielding: mark === "yielding" });
-    else holders.push({ node, state: "missing", lane: mark, damaged: truthOf(detail) });
+    const code = choiceOf(flat[index + 1], holderCodes);
+    const detail = flat[index + 2];
+    if (code === "present" || code === "yielding")
+      holders.push({ node, state: "present", staged: stagedOf(detail), yielding: code === "yielding" });
+    else holders.push({ node, state: "missing", lane: code, damaged: booleanOf(detail) });
   }
   return holders;
 }
@@ -320,5 +325,5 @@ export function sealedSecretOf(value: unknown): Uint8Array {
 }
 
 function versionOf(value: unknown): Version {
-  return version(wholeOf(value));
+  return version(integerOf(value));
 }

@@ -1,5 +1,5 @@
 /** A part of a buffer. */
-export interface Stretch {
+export interface ByteSlice {
   readonly bytes: Buffer;
   readonly from: number;
   readonly to: number;
@@ -8,33 +8,33 @@ export interface Stretch {
 /** Reads the values that `encodeFields` wrote one after the other, without a list of all. @throws on any other encoding */
 export class RowCursor {
   readonly #bytes: Buffer;
-  #at: number;
+  #offset: number;
 
-  constructor(bytes: Buffer, at = 0) {
+  constructor(bytes: Buffer, offset = 0) {
     this.#bytes = bytes;
-    this.#at = at;
+    this.#offset = offset;
   }
 
-  get at(): number {
-    return this.#at;
+  get offset(): number {
+    return this.#offset;
   }
 
-  goTo(at: number): void {
-    this.#at = at;
+  seek(offset: number): void {
+    this.#offset = offset;
   }
 
   /** The length of the list that begins here. */
   listLength(): number {
-    const mark = this.#next();
-    if (mark >> 4 === 0x9) return mark & 0xf;
-    return mark === 0xdc ? this.#number(2) : refuse();
+    const tag = this.#next();
+    if (tag >> 4 === 0x9) return tag & 0xf;
+    return tag === 0xdc ? this.#number(2) : failUnexpected();
   }
 
-  whole(): number {
-    const mark = this.#next();
-    if (mark < 0x80) return mark;
-    if (mark >= 0xcc && mark <= 0xce) return this.#number(1 << (mark - 0xcc));
-    return mark === 0xcb ? this.#bytes.readDoubleBE(this.skip(8)) : refuse();
+  integer(): number {
+    const tag = this.#next();
+    if (tag < 0x80) return tag;
+    if (tag >= 0xcc && tag <= 0xce) return this.#number(1 << (tag - 0xcc));
+    return tag === 0xcb ? this.#bytes.readDoubleBE(this.skip(8)) : failUnexpected();
   }
 
   text(): string {
@@ -43,77 +43,77 @@ export class RowCursor {
   }
 
   /** The UTF-8 of a text. */
-  rawText(): Stretch {
+  rawText(): ByteSlice {
     const from = this.skip(this.#textLength(this.#next()));
-    return { bytes: this.#bytes, from, to: this.#at };
+    return { bytes: this.#bytes, from, to: this.#offset };
   }
 
   /** Where `length` raw bytes begin, which must stand here. */
   bytes(length: number): number {
-    return this.#next() === 0xc4 && this.#next() === length ? this.skip(length) : refuse();
+    return this.#next() === 0xc4 && this.#next() === length ? this.skip(length) : failUnexpected();
   }
 
   /** Any value that `encodeFields` writes; raw bytes are a part of the buffer. */
   any(): unknown {
-    const mark = this.#bytes[this.#at] ?? refuse();
-    if (isList(mark)) {
+    const tag = this.#bytes[this.#offset] ?? failUnexpected();
+    if (isList(tag)) {
       const list: unknown[] = [];
-      for (let left = this.listLength(); left > 0; left -= 1) list.push(this.any());
+      for (let remaining = this.listLength(); remaining > 0; remaining -= 1) list.push(this.any());
       return list;
     }
-    if (isText(mark)) return this.text();
-    if (mark < 0x80 || (mark >= 0xcb && mark <= 0xce)) return this.whole();
-    this.#at += 1;
-    if (mark === 0xc0) return null;
-    if (isTruth(mark)) return mark === 0xc3;
-    if (mark === 0xc4 || mark === 0xc5) {
-      const from = this.skip(this.#number(mark - 0xc3));
-      return this.#bytes.subarray(from, this.#at);
+    if (isText(tag)) return this.text();
+    if (tag < 0x80 || (tag >= 0xcb && tag <= 0xce)) return this.integer();
+    this.#offset += 1;
+    if (tag === 0xc0) return null;
+    if (isBoolean(tag)) return tag === 0xc3;
+    if (tag === 0xc4 || tag === 0xc5) {
+      const from = this.skip(this.#number(tag - 0xc3));
+      return this.#bytes.subarray(from, this.#offset);
     }
-    if (mark >= 0xe0) return mark - 0x100;
-    if (mark < 0xd0 || mark > 0xd2) return refuse();
-    const sizeBytes = 1 << (mark - 0xd0);
+    if (tag >= 0xe0) return tag - 0x100;
+    if (tag < 0xd0 || tag > 0xd2) return failUnexpected();
+    const sizeBytes = 1 << (tag - 0xd0);
     return this.#bytes.readIntBE(this.skip(sizeBytes), sizeBytes);
   }
 
   /** Skips the value that `any` would read. */
-  pass(): void {
-    const mark = this.#bytes[this.#at] ?? refuse();
-    if (isList(mark)) for (let left = this.listLength(); left > 0; left -= 1) this.pass();
-    else if (mark < 0x80 || isTruth(mark)) this.#at += 1;
-    else if (mark === 0xcb) this.skip(9);
-    else if (isText(mark)) this.skip(this.#textLength(this.#next()));
+  skipValue(): void {
+    const tag = this.#bytes[this.#offset] ?? failUnexpected();
+    if (isList(tag)) for (let remaining = this.listLength(); remaining > 0; remaining -= 1) this.skipValue();
+    else if (tag < 0x80 || isBoolean(tag)) this.#offset += 1;
+    else if (tag === 0xcb) this.skip(9);
+    else if (isText(tag)) this.skip(this.#textLength(this.#next()));
     else this.any();
   }
 
   /** Skips `length` bytes, and returns where they begin. */
   skip(length: number): number {
-    const from = this.#at;
-    this.#at += length;
-    return this.#at <= this.#bytes.length ? from : refuse();
+    const from = this.#offset;
+    this.#offset += length;
+    return this.#offset <= this.#bytes.length ? from : failUnexpected();
   }
 
-  #textLength(mark: number): number {
-    if (mark >> 5 === 0x5) return mark & 0x1f;
-    return isText(mark) ? this.#number(mark - 0xd8) : refuse();
+  #textLength(tag: number): number {
+    if (tag >> 5 === 0x5) return tag & 0x1f;
+    return isText(tag) ? this.#number(tag - 0xd8) : failUnexpected();
   }
 
   #next(): number {
-    return this.#bytes[this.#at++] ?? refuse();
+    return this.#bytes[this.#offset++] ?? failUnexpected();
   }
 
   #number(sizeBytes: number): number {
     let value = 0;
-    for (let left = sizeBytes; left > 0; left -= 1) value = value * 256 + this.#next();
+    for (let remaining = sizeBytes; remaining > 0; remaining -= 1) value = value * 256 + this.#next();
     return value;
   }
 }
 
 /** Whether a value that begins with this byte is true or false. */
-export const isTruth = (mark: number | undefined): boolean => mark === 0xc2 || mark === 0xc3;
-const isList = (mark: number): boolean => mark >> 4 === 0x9 || mark === 0xdc;
-const isText = (mark: number): boolean => mark >> 5 === 0x5 || mark === 0xd9 || mark === 0xda;
+export const isBoolean = (tag: number | undefined): boolean => tag === 0xc2 || tag === 0xc3;
+const isList = (tag: number): boolean => tag >> 4 === 0x9 || tag === 0xdc;
+const isText = (tag: number): boolean => tag >> 5 === 0x5 || tag === 0xd9 || tag === 0xda;
 
-function refuse(): never {
+function failUnexpected(): never {
   throw new Error("a row is not written as usual");
 }

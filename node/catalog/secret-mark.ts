@@ -4,20 +4,20 @@ import { HexBytes } from "./field-writer.ts";
 import { malformed } from "./fields.ts";
 
 /** The first 8 bytes of a secret's hash, in hexadecimal: enough to distinguish the secrets of one client. */
-export type SecretMark = Brand<string, "SecretMark">;
+export type SecretFingerprint = Brand<string, "SecretMark">;
 
-const markBytes = 8;
+const fingerprintBytes = 8;
 
-export function secretMark(secretHash: Sha256): SecretMark {
-  return secretHash.slice(0, 2 * markBytes) as SecretMark;
+export function secretFingerprint(secretHash: Sha256): SecretFingerprint {
+  return secretHash.slice(0, 2 * fingerprintBytes) as SecretFingerprint;
 }
 
 /** The mark among the optional fields of a command. */
-export const provenBy = {
+export const provenByField = {
   level: 1,
-  write: (mark: SecretMark) => new HexBytes(mark),
-  read: (value: unknown): SecretMark => {
-    if (!Buffer.isBuffer(value) || value.length !== markBytes) throw malformed("the mark of a secret", value);
-    return value.toString("hex") as SecretMark;
+  write: (fingerprint: SecretFingerprint) => new HexBytes(fingerprint),
+  read: (value: unknown): SecretFingerprint => {
+    if (!Buffer.isBuffer(value) || value.length !== fingerprintBytes) throw malformed("the mark of a secret", value);
+    return value.toString("hex") as SecretFingerprint;
   },
 } as const;

@@ -1,6 +1,6 @@
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, ClientId, NodeId } from "../base/ids.ts";
-import { formerNullKey } from "./history/keys.ts";
+import { nullVersionKey } from "./history/keys.ts";
 import {
   blobKey,
   clientKey,
@@ -14,26 +14,26 @@ import {
   parseTaskKey,
   taskKey,
 } from "./keys.ts";
-import { firstLevel, knownLevel } from "./level.ts";
+import { firstLevel, requireKnownLevel } from "./level.ts";
 import { decodeMembers } from "./member-codec.ts";
-import { type FileName, formerName } from "./names.ts";
-import { Remembered } from "./remembered.ts";
+import { type FileName, noncurrentName } from "./names.ts";
+import { DecodeCache } from "./remembered.ts";
 import {
   decodeBlob,
   decodeClient,
   decodeFile,
-  decodeFormerNull,
   decodeLastReport,
   decodeLevel,
+  decodeNullVersionRow,
   decodeTask,
-  isPresentBy,
+  isPresentOn,
 } from "./row-codec.ts";
 import type {
   BlobRow,
   CatalogView,
   ClientRecord,
+  ClusterState,
   FileRecord,
-  Group,
   LastReport,
   MemberRecord,
   Replica,
@@ -46,15 +46,15 @@ export interface Row {
   readonly value: Uint8Array;
 }
 
-const clients = new Remembered<ClientRecord>();
-const files = new Remembered<FileRecord>();
-const memberLists = new Remembered<readonly MemberRecord[]>();
-const levels = new Remembered<{ readonly level: number }>();
+const clients = new DecodeCache<ClientRecord>();
+const files = new DecodeCache<FileRecord>();
+const memberLists = new DecodeCache<readonly MemberRecord[]>();
+const levels = new DecodeCache<{ readonly level: number }>();
 
 /** Each read below gives undefined when there is no such row. @throws {DepositoError} `catalog-damaged` when it does not decode. */
 export function readClient(view: CatalogView, clientId: ClientId): ClientRecord | undefined {
   const value = view.get(clientKey(clientId));
-  return value === undefined ? undefined : clients.of(value, () => decodeClient(clientId, value));
+  return value === undefined ? undefined : clients.getOrDecode(value, () => decodeClient(clientId, value));
 }
 
 export function readFile(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
@@ -63,14 +63,14 @@ export function readFile(view: CatalogView, clientId: ClientId, name: FileName):
 }
 
 /** The former version of a name that S3 calls `null`: there is one at most. */
-export function readFormerNull(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
-  const value = view.get(formerNullKey(clientId, name));
-  return value === undefined ? undefined : readFile(view, clientId, formerName(name, decodeFormerNull(value)));
+export function readNoncurrentNull(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
+  const value = view.get(nullVersionKey(clientId, name));
+  return value === undefined ? undefined : readFile(view, clientId, noncurrentName(name, decodeNullVersionRow(value)));
 }
 
 /** The file of which this is the row's value. */
 export function fileOfValue(clientId: ClientId, name: FileName, value: Uint8Array): FileRecord {
-  return files.of(value, () => decodeFile(clientId, name, value));
+  return files.getOrDecode(value, () => decodeFile(clientId, name, value));
 }
 
 /** A blob that a file has. */
@@ -85,7 +85,7 @@ export function readTask(view: CatalogView, node: NodeId, blobId: BlobId): TaskR
 }
 
 /** The file that has a blob. */
-export function readFileOf(view: CatalogView, blobId: BlobId): FileRecord | undefined {
+export function readFileByBlob(view: CatalogView, blobId: BlobId): FileRecord | undefined {
   const row = readBlob(view, blobId);
   return row && readFile(view, row.clientId, row.name);
 }
@@ -107,7 +107,7 @@ export function readLastReport(view: CatalogView, node: NodeId): LastReport | un
 export function readMembers(view: CatalogView): readonly MemberRecord[] {
   const value = view.get(membersKey);
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no members");
-  return memberLists.of(value, () => decodeMembers(value));
+  return memberLists.getOrDecode(value, () => decodeMembers(value));
 }
 
 export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefined {
@@ -117,10 +117,12 @@ export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefi
 /** The level of the group. @throws {DepositoError} `data-directory-foreign` when this build does not know it. */
 export function readLevel(view: CatalogView): number {
   const value = view.get(levelKey);
-  return value === undefined ? firstLevel : levels.of(value, () => ({ level: knownLevel(decodeLevel(value)) })).level;
+  return value === undefined
+    ? firstLevel
+    : levels.getOrDecode(value, () => ({ level: requireKnownLevel(decodeLevel(value)) })).level;
 }
 
-export function readGroup(view: CatalogView): Group {
+export function readCluster(view: CatalogView): ClusterState {
   return { members: readMembers(view), level: readLevel(view) };
 }
 
@@ -142,7 +144,7 @@ export function blobOfRow({ key, value }: Row): BlobRow {
 
 /** The blob of a row of `blobRange`, if `node` has a replica of it. @throws {DepositoError} `catalog-damaged` */
 export function heldBlobOfRow({ key, value }: Row, node: NodeId): BlobId | undefined {
-  return isPresentBy(value, node) ? parseBlobKey(key) : undefined;
+  return isPresentOn(value, node) ? parseBlobKey(key) : undefined;
 }
 
 /** A row of `taskRange`. @throws {DepositoError} `catalog-damaged` */

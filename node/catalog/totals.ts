@@ -4,9 +4,9 @@ import type {
   ClientTotals,
   FileRecord,
   FileTotals,
-  FormerTotals,
   Mutable,
   NodeTotals,
+  NoncurrentTotals,
   Replica,
 } from "./types.ts";
 
@@ -24,14 +24,14 @@ export const noFileTotals: FileTotals = {
   surplus: 0,
 };
 export const noClientTotals: ClientTotals = { files: 0, bytes: 0, replicaBytes: 0 };
-const none: FormerTotals = { files: 0, bytes: 0 };
+const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
 export const noNodeTotals: NodeTotals = { present: 0, missing: 0, doomed: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
 /** Changes of the catalog's totals and of the clients' counters, which may be negative. */
-export class Counts {
+export class TotalsDelta {
   files: FileTotals = noFileTotals;
-  former: FormerTotals = none;
+  noncurrent: NoncurrentTotals = noNoncurrentTotals;
   readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
   readonly clients = new Map<ClientId, ClientTotals>();
 
@@ -40,7 +40,7 @@ export class Counts {
     const { clientId } = record;
     this.files = addFileTotals(this.files, totalsOf(record), sign);
     if (record.ended !== undefined)
-      this.former = addFormer(this.former, { files: 1, bytes: record.blob.sizeBytes }, sign);
+      this.noncurrent = addNoncurrent(this.noncurrent, { files: 1, bytes: record.blob.sizeBytes }, sign);
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
   }
 
@@ -128,37 +128,48 @@ export function clientTotalsOf({ blob, replicas, ended, s3Version, namedAt }: Fi
   if (ended === undefined) return { files: 1, bytes, replicaBytes: bytes * replicas };
   // Level 3 has no such counter, so a version joins it when it is migrated.
   const isCounted = namedAt !== undefined && (s3Version === "own" || s3Version === "null");
-  return { ...noClientTotals, former: { files: 1, bytes }, ...(isCounted && { versionBytes: bytes }) };
+  return { ...noClientTotals, noncurrent: { files: 1, bytes }, ...(isCounted && { versionBytes: bytes }) };
 }
 
 /** Left out where there are none, as in the row of the client. */
-function formerSum(
-  totals: FormerTotals | undefined,
-  change: FormerTotals | undefined,
+function noncurrentSum(
+  totals: NoncurrentTotals | undefined,
+  change: NoncurrentTotals | undefined,
   sign: 1 | -1,
-): Pick<ClientTotals, "former"> {
+): Pick<ClientTotals, "noncurrent"> {
   if (totals === undefined && change === undefined) return {};
   return sumOf(totals, change, sign);
 }
 
-function sumOf(totals: FormerTotals = none, change: FormerTotals = none, sign: 1 | -1): Pick<ClientTotals, "former"> {
-  const { files, bytes } = addFormer(totals, change, sign);
-  return files === 0 && bytes === 0 ? { former: undefined } : { former: { files, bytes } };
+function sumOf(
+  totals: NoncurrentTotals = noNoncurrentTotals,
+  change: NoncurrentTotals = noNoncurrentTotals,
+  sign: 1 | -1,
+): Pick<ClientTotals, "noncurrent"> {
+  const { files, bytes } = addNoncurrent(totals, change, sign);
+  return files === 0 && bytes === 0 ? { noncurrent: undefined } : { noncurrent: { files, bytes } };
 }
 
-function addFormer(totals: FormerTotals, change: FormerTotals, sign: 1 | -1): FormerTotals {
+function addNoncurrent(totals: NoncurrentTotals, change: NoncurrentTotals, sign: 1 | -1): NoncurrentTotals {
   return { files: totals.files + sign * change.files, bytes: totals.bytes + sign * change.bytes };
 }
 
 /** Without former versions. */
-export function presentFiles({ files, bytes, former = none }: CatalogTotals): Pick<FileTotals, "files" | "bytes"> {
-  return { files: files - former.files, bytes: bytes - former.bytes };
+export function currentFileTotals({
+  files,
+  bytes,
+  noncurrent = noNoncurrentTotals,
+}: CatalogTotals): Pick<FileTotals, "files" | "bytes"> {
+  return { files: files - noncurrent.files, bytes: bytes - noncurrent.bytes };
 }
 
 /** Left out where there are none. */
-export function formerAfter(before: FormerTotals = none, change: FormerTotals): Pick<CatalogTotals, "former"> {
-  const { files, bytes } = addFormer(before, change, 1);
-  return files > 0 ? { former: { files, bytes: Math.max(0, bytes) } } : {};
+export function noncurrentAfter(
+  before: NoncurrentTotals = noNoncurrentTotals,
+  change: NoncurrentTotals,
+): Pick<CatalogTotals, "noncurrent"> {
+  const { files, bytes } = addNoncurrent(before, change, 1);
+  return files > 0 ? { noncurrent: { files, bytes: Math.max(0, bytes) } } : {};
 }
 
 export function addToClient(totals: ClientTotals = noClientTotals, change: ClientTotals, sign: 1 | -1): ClientTotals {
@@ -167,10 +178,10 @@ export function addToClient(totals: ClientTotals = noClientTotals, change: Clien
     bytes: totals.bytes + sign * change.bytes,
     replicaBytes: totals.replicaBytes + sign * change.replicaBytes,
   };
-  if ((totals.former ?? change.former ?? totals.versionBytes ?? change.versionBytes) === undefined) return sum;
+  if ((totals.noncurrent ?? change.noncurrent ?? totals.versionBytes ?? change.versionBytes) === undefined) return sum;
   return {
     ...sum,
-    ...formerSum(totals.former, change.former, sign),
+    ...noncurrentSum(totals.noncurrent, change.noncurrent, sign),
     ...((totals.versionBytes ?? change.versionBytes) !== undefined && {
       versionBytes: (totals.versionBytes ?? 0) + sign * (change.versionBytes ?? 0) || undefined,
     }),

@@ -14,7 +14,7 @@ import type {
 } from "../base/ids.ts";
 import type { Configuration } from "../raft/types.ts";
 import type { FileAttributes } from "./attributes.ts";
-import type { Marker } from "./history/entries.ts";
+import type { DeleteMarker } from "./history/entries.ts";
 import type { FileName } from "./names.ts";
 
 export type * from "./command-types.ts";
@@ -23,7 +23,7 @@ export type * from "./command-types.ts";
 export type WallMs = number;
 
 /** Terms of a client that operators or nodes set. */
-export interface ClientTerms {
+export interface ClientSettings {
   /** A client that is disabled is refused like an unknown one; its files stay. */
   readonly isDisabled?: true | undefined;
   /** The most that its files may have together, each counted once. */
@@ -35,11 +35,11 @@ export interface ClientTerms {
   /** Up to level 3: set while any of its folders has rules (`rules.ts`), which then have a row. */
   readonly hasRules?: true | undefined;
   /** Its former versions, which are in no other counter. */
-  readonly former?: FormerTotals | undefined;
+  readonly noncurrent?: NoncurrentTotals | undefined;
   /** The bytes of those among them that S3 lists, which are never evicted and so count for the quota. */
   readonly versionBytes?: number | undefined;
   /** Up to when level 3 evicted deleted files without a trace: which names they had is not known. */
-  readonly forgottenTo?: WallMs | undefined;
+  readonly evictedUpTo?: WallMs | undefined;
   /** Set once it has had a folder with a row (`folders/folder.ts`). */
   readonly folders?: FolderTotals | undefined;
 }
@@ -50,13 +50,13 @@ export interface FolderTotals {
   readonly changedBy: LogIndex;
 }
 
-export interface FormerTotals {
+export interface NoncurrentTotals {
   readonly files: number;
   readonly bytes: number;
 }
 
 /** A depositor. */
-export interface ClientRecord extends ClientTerms {
+export interface ClientRecord extends ClientSettings {
   readonly clientId: ClientId;
   /** sha256 of the secret, which has 256 bits of entropy: a slow hash would add nothing. */
   readonly secretHash: Sha256;
@@ -89,7 +89,7 @@ export type Holder =
     };
 
 /** The facts of one blob; `sha256` and `sizeBytes` are of the plain bytes. */
-export interface BlobFacts {
+export interface BlobInfo {
   readonly blobId: BlobId;
   readonly sizeBytes: number;
   readonly sha256: Sha256;
@@ -99,11 +99,11 @@ export interface BlobFacts {
 export interface FileRecord {
   readonly clientId: ClientId;
   readonly name: FileName;
-  readonly blob: BlobFacts;
+  readonly blob: BlobInfo;
   readonly contentType: string;
   readonly replicas: ReplicaCount;
   /** No other count was asked for; left out: one was, or that is not known. Rules of folders change only the usual ones. */
-  readonly hasUsualCount?: true | undefined;
+  readonly hasDefaultCount?: true | undefined;
   readonly version: Version;
   readonly createdAt: WallMs;
   /** Never earlier than the former one, although the clocks of doors differ. */
@@ -116,7 +116,7 @@ export interface FileRecord {
   /** Left out where the record has not changed since; see `originOf`. */
   readonly origin?: Origin | undefined;
   /** Up to level 3: when these very bytes were the file before, where they were brought back since. */
-  readonly earlier?: readonly Stay[] | undefined;
+  readonly earlier?: readonly CurrentPeriod[] | undefined;
   /**
    * How S3 names this content among the versions of its name: by an id `own` to it, which is that of its blob, or as the `null` version, which was
    * there before versions were switched on. That is `over` where another took its place, or it was deleted, after they were switched off again. S3
@@ -124,7 +124,7 @@ export interface FileRecord {
    */
   readonly s3Version?: "own" | "null" | "over" | undefined;
   /** Of a noncurrent version (`history/entries.ts`). */
-  readonly ended?: Ending | undefined;
+  readonly ended?: VersionEnd | undefined;
   /** Since when its name has had a file without a break; a current version leaves it out if that is `createdAt`. */
   readonly namedAt?: WallMs | undefined;
   /** The epoch in which its ACL was made public (`visibility.ts`). */
@@ -140,37 +140,37 @@ export interface Origin {
 }
 
 /** A time in which some bytes were the file, without its end. */
-export interface Stay {
+export interface CurrentPeriod {
   readonly from: WallMs;
   readonly to: WallMs;
-  readonly how: Ending["how"];
+  readonly how: VersionEnd["how"];
 }
 
 /** How a file became a former version. */
-export interface Ending {
+export interface VersionEnd {
   readonly how: "replaced" | "removed";
   readonly at: WallMs;
 }
 
 /** The bytes of a file, and which nodes have them, in placement order: the row `blobs/<blobId>`. */
 export interface BlobRow {
-  readonly blob: BlobFacts;
+  readonly blob: BlobInfo;
   readonly clientId: ClientId;
   readonly name: FileName;
   readonly present: readonly NodeId[];
 }
 
 /** A node's task, to make a replica or to delete it: the row `tasks/<node>/<blobId>`. */
-export type TaskRow = ReplicaFacts & TaskState;
+export type TaskRow = ReplicaInfo & TaskState;
 
 /** A replica, present or not, from either table. */
-export type Replica = TaskRow | (ReplicaFacts & { readonly state: "present" });
+export type Replica = TaskRow | (ReplicaInfo & { readonly state: "present" });
 
 export type TaskState = { readonly state: "doomed" } | { readonly state: "missing"; readonly lane: ReplicaLane };
 
-interface ReplicaFacts {
+interface ReplicaInfo {
   readonly node: NodeId;
-  readonly blob: BlobFacts;
+  readonly blob: BlobInfo;
   /** The file whose bytes these are, or were when `doomed`. */
   readonly clientId: ClientId;
   readonly name: FileName;
@@ -190,7 +190,7 @@ export interface Address {
 }
 
 /** A node as it describes itself. */
-export interface MemberFacts {
+export interface MemberInfo {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
   readonly role: MemberRole;
@@ -207,7 +207,7 @@ export interface MemberFacts {
 export type MemberState = "member" | "draining" | "leaving" | "lost";
 
 /** A node as the group knows it. */
-export interface MemberRecord extends MemberFacts {
+export interface MemberRecord extends MemberInfo {
   readonly state: MemberState;
   /** Silent for so long that its replicas are made on others; those that it still has count again when it returns. */
   readonly away: boolean;
@@ -218,7 +218,7 @@ export interface MemberRecord extends MemberFacts {
 }
 
 /** The members and the level (`level.ts`) of the group. */
-export interface Group {
+export interface ClusterState {
   readonly members: readonly MemberRecord[];
   readonly level: number;
 }
@@ -247,7 +247,7 @@ export interface FileContext {
 /** The result of `decide`: replicated data, the same on every node. */
 export type Outcome =
   /** `marker`: the delete marker of S3 that a removal has left. */
-  | { readonly type: "done"; readonly marker?: Marker; readonly entries?: RemovedEntry }
+  | { readonly type: "done"; readonly marker?: DeleteMarker; readonly entries?: RemovedEntry }
   | { readonly type: "deposited"; readonly how: DepositOutcome; readonly record: FileRecord }
   | { readonly type: "edited"; readonly record: FileRecord }
   /** The file does not have identical bytes, so the door must store them. */
@@ -292,14 +292,14 @@ export interface ClientTotals {
   readonly bytes: number;
   /** Sum of size × wanted replicas. */
   readonly replicaBytes: number;
-  readonly former?: FormerTotals | undefined;
+  readonly noncurrent?: NoncurrentTotals | undefined;
   readonly versionBytes?: number | undefined;
 }
 
 /** Totals over all files, and over the replicas of each node that has any; kept as the log is applied. */
 export interface CatalogTotals extends FileTotals {
   /** Those of all files that are former versions; left out where there are none. */
-  readonly former?: FormerTotals | undefined;
+  readonly noncurrent?: NoncurrentTotals | undefined;
   readonly nodes: ReadonlyMap<NodeId, NodeTotals>;
 }
 
@@ -329,7 +329,7 @@ export interface FileTotals {
 export interface Founding {
   readonly clusterId: ClusterId;
   readonly clusterName: string;
-  readonly members: readonly MemberFacts[];
+  readonly members: readonly MemberInfo[];
   /** By which rules it begins to decide (`level.ts`); a backup brings its own. */
   readonly level: number;
 }

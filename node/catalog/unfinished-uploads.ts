@@ -7,7 +7,7 @@ import type { FileRecord } from "./types.ts";
 export const uploadsFolder = hiddenName("s3/uploads/");
 export const partsFolder = hiddenName("s3/parts/");
 /** Among the metadata of the upload's own file. */
-const intended = "for";
+const targetNameKey = "for";
 
 export function uploadName(id: string): FileName {
   return `${uploadsFolder}${id}` as FileName;
@@ -23,11 +23,11 @@ export function uploadOfPart({ name }: Pick<FileRecord, "name">): FileName {
 }
 
 /** What the upload's own file has, so that the rules for the file that it is to become are found. */
-export function intendedFor(name: string): NonNullable<FileRecord["attributes"]> {
-  return { metadata: { [intended]: name } };
+export function targetNameAttributes(name: string): NonNullable<FileRecord["attributes"]> {
+  return { metadata: { [targetNameKey]: name } };
 }
 
 /** Empty for an upload that a node of an earlier release began: only the rules for all files hold for it. */
-export function intendedName({ attributes }: Pick<FileRecord, "attributes">): string {
-  return attributes?.metadata?.[intended] ?? "";
+export function uploadTargetName({ attributes }: Pick<FileRecord, "attributes">): string {
+  return attributes?.metadata?.[targetNameKey] ?? "";
 }

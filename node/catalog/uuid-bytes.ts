@@ -5,14 +5,14 @@ export const uuidSizeBytes = 16;
 const uuidLength = 36;
 
 /** Where each byte's two digits stand in the text, between the hyphens. */
-const digitsAt = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34] as const;
+const digitOffsets = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34] as const;
 
 /** Writes the 16 bytes of `uuid`, which a parser of `base/ids.ts` has accepted, into `target` from `offset` on. */
 export function writeUuid(target: Buffer, offset: number, uuid: string): void {
   invariant(uuid.length === uuidLength, () => `not a UUID: ${uuid}`);
-  for (let each = 0; each < uuidSizeBytes; each += 1) {
-    const at = digitsAt[each] ?? 0;
-    target[offset + each] = (valueOf(uuid.charCodeAt(at)) << 4) | valueOf(uuid.charCodeAt(at + 1));
+  for (let index = 0; index < uuidSizeBytes; index += 1) {
+    const at = digitOffsets[index] ?? 0;
+    target[offset + index] = (hexDigitValue(uuid.charCodeAt(at)) << 4) | hexDigitValue(uuid.charCodeAt(at + 1));
   }
 }
 
@@ -25,8 +25,9 @@ export function hexSizeBytes(text: string): number {
 export function writeHex(target: Buffer, offset: number, text: string): void {
   if (text.length === uuidLength) return writeUuid(target, offset, text);
   const sizeBytes = text.length >> 1;
-  for (let each = 0; each < sizeBytes; each += 1)
-    target[offset + each] = (valueOf(text.charCodeAt(2 * each)) << 4) | valueOf(text.charCodeAt(2 * each + 1));
+  for (let index = 0; index < sizeBytes; index += 1)
+    target[offset + index] =
+      (hexDigitValue(text.charCodeAt(2 * index)) << 4) | hexDigitValue(text.charCodeAt(2 * index + 1));
 }
 
 export function uuidToBytes(uuid: string): Buffer {
@@ -40,9 +41,9 @@ const digits = Buffer.from("0123456789abcdef", "latin1");
 
 /** The text of the 16 bytes from `offset` on, in lower case. */
 export function uuidText(bytes: Uint8Array, offset = 0): string {
-  for (let each = 0; each < uuidSizeBytes; each += 1) {
-    const byte = bytes[offset + each] ?? 0;
-    const at = digitsAt[each] ?? 0;
+  for (let index = 0; index < uuidSizeBytes; index += 1) {
+    const byte = bytes[offset + index] ?? 0;
+    const at = digitOffsets[index] ?? 0;
     text[at] = digits[byte >> 4] ?? 0;
     text[at + 1] = digits[byte & 15] ?? 0;
   }
@@ -63,6 +64,6 @@ export function isUuidV4(bytes: Uint8Array, offset = 0): boolean {
 }
 
 /** Of a digit: `0` to `9` lie at 0x30 to 0x39, `a` to `f` at 0x61 to 0x66. Without a branch, since nobody can foresee it. */
-function valueOf(code: number): number {
+function hexDigitValue(code: number): number {
   return (code & 15) + 9 * (code >> 6);
 }

@@ -6,16 +6,16 @@
  * bucket again nor moving the file into another one revives it.
  */
 import type { ClientId, LogIndex } from "../base/ids.ts";
-import { matchesPattern } from "../base/one-star.ts";
+import { matchesWildcard } from "../base/one-star.ts";
 import { type BucketSettings, bucketOf, type Folder } from "./folders/folder.ts";
 import { publishedFolder, readFolder } from "./folders/lookup.ts";
-import { nameBefore } from "./names.ts";
-import type { PublicName, PublicTerms } from "./publications.ts";
+import { originalName } from "./names.ts";
+import type { PublicationSettings, PublicName } from "./publications.ts";
 import { readClient } from "./tables.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "./types.ts";
 
 /** What everyone may do with the files of one folder, after the bucket's blocks and ownership. */
-export interface PublicAccess extends Pick<PublicTerms, "name" | "indexPage" | "errorPage"> {
+export interface PublicAccess extends Pick<PublicationSettings, "name" | "indexPage" | "errorPage"> {
   readonly folder: string;
   /** Patterns of names in the folder. */
   readonly reads: readonly string[];
@@ -25,7 +25,7 @@ export interface PublicAccess extends Pick<PublicTerms, "name" | "indexPage" | "
   readonly lists: readonly string[];
 }
 
-type AclFacts = Pick<FileRecord, "attributes" | "aclEpoch">;
+type AclFields = Pick<FileRecord, "attributes" | "aclEpoch">;
 
 /** Undefined: no client has published a folder by this name, or its client is disabled. */
 export function publicAccess(
@@ -64,17 +64,17 @@ export function hasAcls({ ownership }: BucketSettings = {}): boolean {
 }
 
 /** Whether everyone may read what is under this name in the folder, whatever it is. */
-export function isReadable({ reads }: PublicAccess, name: string): boolean {
-  return reads.some((pattern) => matchesPattern(pattern, name));
+export function matchesPublicReads({ reads }: PublicAccess, name: string): boolean {
+  return reads.some((pattern) => matchesWildcard(pattern, name));
 }
 
-export function mayRead(access: PublicAccess, file: AclFacts & Pick<FileRecord, "name">): boolean {
-  return isReadable(access, file.name.slice(access.folder.length)) || isPublicIn(access.aclEpoch, file);
+export function mayRead(access: PublicAccess, file: AclFields & Pick<FileRecord, "name">): boolean {
+  return matchesPublicReads(access, file.name.slice(access.folder.length)) || isPublicIn(access.aclEpoch, file);
 }
 
 /** Whether everyone may list all names in the folder that begin so. */
 export function mayList({ lists }: PublicAccess, prefix: string): boolean {
-  return lists.some((beginning) => prefix.startsWith(beginning));
+  return lists.some((start) => prefix.startsWith(start));
 }
 
 /** The epoch of the bucket that a name lies in; undefined where public ACLs are not turned on. */
@@ -83,19 +83,19 @@ export function aclEpochAt(view: CatalogView, clientId: ClientId, name: string):
 }
 
 /** Whether the file's ACL is `public-read` in the bucket of `name`. Blocks and ownership may still override that. */
-export function hasPublicAcl(view: CatalogView, clientId: ClientId, name: string, file: AclFacts): boolean {
+export function hasPublicAcl(view: CatalogView, clientId: ClientId, name: string, file: AclFields): boolean {
   return file.attributes?.isPublic === true && isPublicIn(aclEpochAt(view, clientId, name), file);
 }
 
 /** Whether a version that is moved or restored to `name` has a public ACL there. One that its bucket overrides is left behind. */
 export function staysPublic(view: CatalogView, source: FileRecord, name: string): boolean {
   const { clientId } = source;
-  const epochInForce = (each: string) => {
-    const bucket = readFolder(view, clientId, bucketOf(each));
+  const epochInForce = (fileName: string) => {
+    const bucket = readFolder(view, clientId, bucketOf(fileName));
     return bucket && accessTo(view, clientId, bucket)?.aclEpoch;
   };
   if (source.attributes?.isPublic !== true) return false;
-  return isPublicIn(epochInForce(nameBefore(source.name) ?? source.name), source) && epochInForce(name) !== undefined;
+  return isPublicIn(epochInForce(originalName(source.name) ?? source.name), source) && epochInForce(name) !== undefined;
 }
 
 /** What to store with a file whose ACL the entry `index` makes public. No epoch begins with that entry, so it stands for none. */
@@ -111,7 +111,7 @@ export function exposes({ prefix: folder, publication }: Folder, prefix: string)
   if (publication === undefined || !prefix.startsWith(folder)) return false;
   const { reads = [], lists = [], isListedByAcl } = publication;
   const inner = prefix.slice(folder.length);
-  const overlaps = (beginning: string) => inner.startsWith(beginning) || beginning.startsWith(inner);
+  const overlaps = (start: string) => inner.startsWith(start) || start.startsWith(inner);
   const mayMatch = (pattern: string) =>
     pattern.includes("*") ? overlaps(pattern.slice(0, pattern.indexOf("*"))) : pattern.startsWith(inner);
   return isListedByAcl === true || lists.some(overlaps) || reads.some(mayMatch);
@@ -122,6 +122,6 @@ function epochOf(folder: Folder | undefined): number | undefined {
   return folder?.publication?.readsMarked === true ? (folder.aclEpoch ?? 0) : undefined;
 }
 
-function isPublicIn(epoch: number | undefined, { attributes, aclEpoch = 0 }: AclFacts): boolean {
+function isPublicIn(epoch: number | undefined, { attributes, aclEpoch = 0 }: AclFields): boolean {
   return attributes?.isPublic === true && aclEpoch === epoch;
 }

@@ -14,9 +14,9 @@ export function spreadOverZones<Item extends { readonly zone: string }>(
   while (remaining.length > 0) {
     let next = 0;
     let fewest = Number.POSITIVE_INFINITY;
-    for (const [at, { zone }] of remaining.entries()) {
+    for (const [index, { zone }] of remaining.entries()) {
       const count = takenByZone.get(zone) ?? 0;
-      if (count < fewest) [next, fewest] = [at, count];
+      if (count < fewest) [next, fewest] = [index, count];
     }
     for (const item of remaining.splice(next, 1)) {
       spread.push(item);

@@ -20,7 +20,7 @@ export interface AppliedBatch {
   /** The members, when this apply changed them. */
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether this apply brought another configuration. */
-  readonly configured: boolean;
+  readonly configurationChanged: boolean;
 }
 
 export interface ApplierOptions extends ApplyLimits {
@@ -40,9 +40,9 @@ export interface ApplierOptions extends ApplyLimits {
 }
 
 /** Giving more to LevelDB at once would hold the event loop up. */
-const mostUnwrittenRows = 2000;
+const maxUnwrittenRows = 2000;
 /** After it, heartbeats and requests have their turn. */
-const longestTurnMs = 10;
+const maxTickMs = 10;
 
 /**
  * Applies committed entries to the catalog, in order, many at a time; its only writer. Changes are visible at once, and
@@ -79,8 +79,8 @@ export class Applier {
   }
 
   /** Set while too much waits already: resolves once there is room for more, or this is stopped. */
-  get room(): Promise<void> | undefined {
-    return this.#stopped ? undefined : this.#queue.room;
+  get backpressure(): Promise<void> | undefined {
+    return this.#stopped ? undefined : this.#queue.backpressure;
   }
 
   enqueue(entries: readonly Entry[]): void {
@@ -118,19 +118,19 @@ export class Applier {
 
   async #applyAll(): Promise<void> {
     const { catalog, clock, commandWindowEntries } = this.#options;
-    let turnBeganMs = clock.monotonicMs();
+    let tickStartedMs = clock.monotonicMs();
     while (!this.#stopped && this.#queue.first !== undefined) {
-      const beganMs = clock.monotonicMs();
-      if (beganMs - turnBeganMs > longestTurnMs) {
-        await new Promise<void>((resolve) => clock.soon(resolve));
-        turnBeganMs = clock.monotonicMs();
+      const startedMs = clock.monotonicMs();
+      if (startedMs - tickStartedMs > maxTickMs) {
+        await new Promise<void>((resolve) => clock.defer(resolve));
+        tickStartedMs = clock.monotonicMs();
         continue;
       }
       const entries = this.#nextEntries();
       const applied = applyEntries(catalog, this.#meta, entries, commandWindowEntries);
       catalog.put(applied.writes);
       this.#unwrittenRows += applied.writes.length;
-      this.#options.onDecided(clock.monotonicMs() - beganMs, entries.length);
+      this.#options.onDecided(clock.monotonicMs() - startedMs, entries.length);
       this.#meta = applied.meta;
       this.#options.checkpoints.record(this.#meta);
       this.#options.onApplied({
@@ -139,10 +139,10 @@ export class Applier {
         tasks: applied.tasks,
         fileRows: applied.fileRows,
         members: applied.members,
-        configured: applied.configured,
+        configurationChanged: applied.configured,
       });
       this.#options.retention.applied(this.#meta.applied, depthOf(entries).sizeBytes);
-      await this.#writeNowAndThen(catalog);
+      await this.#flushIfDue(catalog);
     }
   }
 
@@ -156,11 +156,11 @@ export class Applier {
   }
 
   /** Writes rows that change with every file only once for many entries; until then they can be restored from the log. */
-  async #writeNowAndThen(catalog: CatalogStore): Promise<void> {
+  async #flushIfDue(catalog: CatalogStore): Promise<void> {
     const { checkpoints, retention, onTrimmable, syncEveryEntries } = this.#options;
     const { index } = this.#meta.applied;
     const sync = index - this.#syncedIndex >= syncEveryEntries;
-    if (!sync && !checkpoints.isAt(index) && this.#unwrittenRows < mostUnwrittenRows) return;
+    if (!sync && !checkpoints.isAt(index) && this.#unwrittenRows < maxUnwrittenRows) return;
     this.#unwrittenRows = 0;
     await catalog.write([], { sync });
     if (!sync) return;

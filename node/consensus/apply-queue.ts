@@ -8,17 +8,17 @@ export interface ApplyLimits {
 }
 
 /** Commands of this size take some milliseconds. */
-const turnBytes = 12 * 1024;
+const maxBytesPerTick = 12 * 1024;
 
 /**
- * Committed entries that wait for the catalog, which is slower than the log. When there are too many, `room` makes the log
+ * Committed entries that wait for the catalog, which is slower than the log. When there are too many, `backpressure` makes the log
  * wait; this node then acknowledges nothing more, and the leader stops sending to it.
  */
 export class ApplyQueue {
   readonly #limits: ApplyLimits;
   #entries: Entry[] = [];
   #sizeBytes = 0;
-  #room: PromiseWithResolvers<void> | undefined;
+  #backpressure: PromiseWithResolvers<void> | undefined;
 
   constructor(limits: ApplyLimits) {
     this.#limits = limits;
@@ -33,11 +33,11 @@ export class ApplyQueue {
   }
 
   /** Resolves once there is room again; undefined: there is. */
-  get room(): Promise<void> | undefined {
+  get backpressure(): Promise<void> | undefined {
     const { maxUnappliedEntries, maxUnappliedBytes } = this.#limits;
     if (this.#entries.length < maxUnappliedEntries && this.#sizeBytes < maxUnappliedBytes) return undefined;
-    this.#room ??= Promise.withResolvers<void>();
-    return this.#room.promise;
+    this.#backpressure ??= Promise.withResolvers<void>();
+    return this.#backpressure.promise;
   }
 
   push(entries: readonly Entry[]): void {
@@ -46,19 +46,19 @@ export class ApplyQueue {
   }
 
   /** The first entries: at most so many, and no more than a turn of the event loop has time for. */
-  take(most: number): readonly Entry[] {
+  take(maxEntries: number): readonly Entry[] {
     let [count, bytes] = [0, 0];
-    while (count < most && count < this.#entries.length && bytes < turnBytes)
+    while (count < maxEntries && count < this.#entries.length && bytes < maxBytesPerTick)
       bytes += this.#entries[count++]?.data.byteLength ?? 0;
     const taken = this.#entries.splice(0, count);
     this.#sizeBytes -= depthOf(taken).sizeBytes;
-    if (this.room === undefined) this.release();
+    if (this.backpressure === undefined) this.release();
     return taken;
   }
 
   /** Lets all go on that wait for room. */
   release(): void {
-    this.#room?.resolve();
-    this.#room = undefined;
+    this.#backpressure?.resolve();
+    this.#backpressure = undefined;
   }
 }

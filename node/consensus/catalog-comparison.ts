@@ -6,7 +6,7 @@ import type { Checkpoint, Checkpoints } from "./checkpoints.ts";
 export interface CatalogComparisonOptions {
   readonly checkpoints: Checkpoints;
   /** How many other nodes have a catalog to compare with. */
-  readonly others: () => number;
+  readonly peerCount: () => number;
   readonly logger: Logger;
   readonly onFatal: (error: unknown) => void;
 }
@@ -15,21 +15,21 @@ export interface CatalogComparisonOptions {
 export class CatalogComparison {
   readonly #options: CatalogComparisonOptions;
   /** Where each peer's catalog was last found to differ. */
-  readonly #differing = new Map<NodeId, LogIndex>();
+  readonly #mismatchIndexes = new Map<NodeId, LogIndex>();
 
   constructor(options: CatalogComparisonOptions) {
     this.#options = options;
   }
 
   compare(peer: NodeId, checkpoint: Checkpoint | undefined): void {
-    const { checkpoints, others, logger, onFatal } = this.#options;
+    const { checkpoints, peerCount, logger, onFatal } = this.#options;
     if (checkpoint === undefined) return;
-    const verdict = checkpoints.compare(peer, checkpoint, others());
+    const verdict = checkpoints.compare(peer, checkpoint, peerCount());
     if (verdict === "agree" || verdict === "unknown") return;
     // Every status carries it again while nothing new is applied.
-    if (this.#differing.get(peer) !== checkpoint.index)
+    if (this.#mismatchIndexes.get(peer) !== checkpoint.index)
       logger.error({ peer, index: checkpoint.index }, "the catalogs differ");
-    this.#differing.set(peer, checkpoint.index);
+    this.#mismatchIndexes.set(peer, checkpoint.index);
     if (verdict === "outvoted")
       onFatal(new DepositoError("catalog-damaged", "a majority of the peers has another catalog"));
   }

@@ -4,31 +4,31 @@ import { invariant } from "../base/invariant.ts";
 import { newestCommand } from "../catalog/recent-commands.ts";
 import type { CatalogReader } from "../catalog/types.ts";
 import type { Effects } from "../raft/types.ts";
-import { pullSnapshot, type SnapshotPull } from "./snapshot-install.ts";
+import { pullSnapshot, type SnapshotPullOptions } from "./snapshot-install.ts";
 
 /** What a node begins anew on: a newer catalog beside the present one, or none, where that leaves no room for another. */
-export interface Successor {
+export interface CatalogReplacement {
   readonly meta: { readonly applied: { readonly index: LogIndex } };
   complete(): Promise<unknown>;
   cancel(): Promise<void>;
 }
 
 export interface CatalogFetchOptions
-  extends Pick<SnapshotPull, "self" | "peers" | "begin" | "clock" | "logger" | "onTransfer"> {
+  extends Pick<SnapshotPullOptions, "self" | "peers" | "createInstaller" | "clock" | "logger" | "onTransfer"> {
   /** What this node has applied. */
   readonly catalog: () => CatalogReader;
   readonly applied: () => LogIndex;
   /** Each command is remembered for so many entries. */
   readonly commandWindowEntries: number;
   /** Nodes to pull from, best first. */
-  readonly sources: (need: { readonly leader: NodeId; readonly atLeast: LogIndex }) => readonly NodeId[];
+  readonly sources: (need: { readonly leader: NodeId; readonly minIndex: LogIndex }) => readonly NodeId[];
   /** Up to where a majority has applied the log without this node; 0: too few others are there. */
-  readonly heldByOthers: () => LogIndex;
+  readonly appliedByOthers: () => LogIndex;
   /** Whether this node finds that one without a catalog too. */
-  readonly isAsConfigured: (node: NodeId) => boolean;
+  readonly isAtConfiguredAddress: (node: NodeId) => boolean;
   /** Makes this a node without a catalog, durably. */
-  readonly giveUp: () => Promise<void>;
-  readonly onFetched: (successor: Successor) => void;
+  readonly dropCatalog: () => Promise<void>;
+  readonly onFetched: (replacement: CatalogReplacement) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -39,7 +39,7 @@ export interface CatalogFetchOptions
 export class CatalogFetch {
   readonly #options: CatalogFetchOptions;
   readonly #stopping = new AbortController();
-  #underWay: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
   #isFetched = false;
   /** The latest snapshot request of a leader. */
   #need: SnapshotNeed | undefined;
@@ -49,26 +49,26 @@ export class CatalogFetch {
   }
 
   /** Until the node begins anew. */
-  get isUnderWay(): boolean {
-    return this.#underWay !== undefined || this.#isFetched;
+  get isInFlight(): boolean {
+    return this.#inFlight !== undefined || this.#isFetched;
   }
 
   /**
    * The leader's log begins after what this node has, so it asks this node to pull a snapshot. It repeats that, and the
    * wanted position may grow until the snapshot that is being pulled is too old.
    */
-  begin(need: SnapshotNeed): void {
+  request(need: SnapshotNeed): void {
     if (this.#stopping.signal.aborted) return;
     this.#need = need;
-    if (this.isUnderWay) return;
+    if (this.isInFlight) return;
     const { logger, onFatal } = this.#options;
     logger.info({ leader: need.from, index: need.position.index }, "too far behind the log: pulling a snapshot");
-    this.#underWay = this.#fetch().then(
+    this.#inFlight = this.#fetch().then(
       () => {
-        this.#underWay = undefined;
+        this.#inFlight = undefined;
       },
       (error: unknown) => {
-        this.#underWay = undefined;
+        this.#inFlight = undefined;
         if (!this.#stopping.signal.aborted) onFatal(error);
       },
     );
@@ -77,7 +77,7 @@ export class CatalogFetch {
   /** Resolves once nothing is pulled any more. */
   async stop(reason: Error): Promise<void> {
     this.#stopping.abort(reason);
-    await this.#underWay;
+    await this.#inFlight;
   }
 
   async #fetch(): Promise<void> {
@@ -85,38 +85,38 @@ export class CatalogFetch {
     const command = await newestCommand(catalog());
     const pulled = await pullSnapshot({
       ...pull,
-      newest: command && { id: command.id, from: command.index, through: command.index, windowEntries },
-      present: catalog(),
-      sources: () => sources(this.#wanted),
-      atLeast: () => this.#wanted.atLeast,
+      lastCommand: command && { id: command.id, from: command.index, through: command.index, windowEntries },
+      currentCatalog: catalog(),
+      sources: () => sources(this.#target),
+      minIndex: () => this.#target.minIndex,
       signal: this.#stopping.signal,
       onRefusal: (source, error) => {
-        if (hasCode(error, "not-enough-space")) this.#makeRoomFor(source);
+        if (hasCode(error, "not-enough-space")) this.#dropCatalogForSpace(source);
       },
     });
     // The log may have brought the present one as far meanwhile.
     if (pulled.meta.applied.index <= applied()) return await pulled.cancel();
-    this.#begins(pulled);
+    this.#announceReplacement(pulled);
   }
 
   /** The source has this catalog's last command: it was asked for that before anything was written. */
-  #makeRoomFor(source: NodeId): void {
-    const { heldByOthers, applied, isAsConfigured, giveUp, logger } = this.#options;
-    const meta = { applied: { index: heldByOthers() } };
-    if (this.#isFetched || meta.applied.index <= applied() || !isAsConfigured(source)) return;
+  #dropCatalogForSpace(source: NodeId): void {
+    const { appliedByOthers, applied, isAtConfiguredAddress, dropCatalog, logger } = this.#options;
+    const meta = { applied: { index: appliedByOthers() } };
+    if (this.#isFetched || meta.applied.index <= applied() || !isAtConfiguredAddress(source)) return;
     logger.warn({ applied: applied() }, "no room for two catalogs: the outdated one goes first");
-    this.#begins({ meta, complete: giveUp, cancel: async () => undefined });
+    this.#announceReplacement({ meta, complete: dropCatalog, cancel: async () => undefined });
   }
 
-  #begins(successor: Successor): void {
+  #announceReplacement(replacement: CatalogReplacement): void {
     this.#isFetched = true;
-    this.#options.onFetched(successor);
+    this.#options.onFetched(replacement);
   }
 
-  get #wanted(): { readonly leader: NodeId; readonly atLeast: LogIndex } {
+  get #target(): { readonly leader: NodeId; readonly minIndex: LogIndex } {
     const need = this.#need;
     invariant(need !== undefined, () => "a snapshot is pulled that is not needed");
-    return { leader: need.from, atLeast: need.position.index };
+    return { leader: need.from, minIndex: need.position.index };
   }
 }
 
@@ -124,9 +124,9 @@ export class CatalogFetch {
  * Puts a successor in the place of the present one, which has `applied` and is not used any more. False where the log has brought that as
  * far meanwhile.
  */
-export async function takePlace(successor: Successor, applied: LogIndex | undefined): Promise<boolean> {
-  const isNewer = applied === undefined || successor.meta.applied.index > applied;
-  await (isNewer ? successor.complete() : successor.cancel());
+export async function installIfNewer(replacement: CatalogReplacement, applied: LogIndex | undefined): Promise<boolean> {
+  const isNewer = applied === undefined || replacement.meta.applied.index > applied;
+  await (isNewer ? replacement.complete() : replacement.cancel());
   return isNewer;
 }
 

@@ -12,21 +12,21 @@ export interface Checkpoint {
 /** Digests are taken at every multiple of this, on all nodes alike. */
 export const checkpointEntries = 64;
 /** How many of its own checkpoints a node remembers, to compare with those of slower peers. */
-const kept = 1024;
+const maxCheckpoints = 1024;
 
 /**
  * Compares the catalog with those of the peers at equal indexes. Nodes that applied the same entries have the same
  * digest; one that differs from a majority of the others has a damaged catalog or a bug.
  */
 export class Checkpoints {
-  readonly #everyEntries: number;
-  readonly #own = new Map<LogIndex, string>();
+  readonly #intervalEntries: number;
+  readonly #localDigests = new Map<LogIndex, string>();
   #latest: Checkpoint | undefined;
   /** The digests of nodes that differ, by index. */
-  readonly #others = new Map<LogIndex, Map<NodeId, string>>();
+  readonly #peerDigests = new Map<LogIndex, Map<NodeId, string>>();
 
-  constructor(everyEntries: number = checkpointEntries) {
-    this.#everyEntries = everyEntries;
+  constructor(intervalEntries: number = checkpointEntries) {
+    this.#intervalEntries = intervalEntries;
   }
 
   get latest(): Checkpoint | undefined {
@@ -34,41 +34,41 @@ export class Checkpoints {
   }
 
   nextAfter(index: LogIndex): LogIndex {
-    return logIndex((Math.floor(index / this.#everyEntries) + 1) * this.#everyEntries);
+    return logIndex((Math.floor(index / this.#intervalEntries) + 1) * this.#intervalEntries);
   }
 
   isAt(index: LogIndex): boolean {
-    return index % this.#everyEntries === 0;
+    return index % this.#intervalEntries === 0;
   }
 
   record(meta: CatalogMeta): void {
     const { index } = meta.applied;
     if (!this.isAt(index)) return;
     this.#latest = { index, digest: digestHex(meta.digest) };
-    this.#own.set(index, this.#latest.digest);
-    forgetOldest(this.#own);
+    this.#localDigests.set(index, this.#latest.digest);
+    evictOldest(this.#localDigests);
   }
 
   /**
-   * Compares a peer's checkpoint with this node's. `unknown`: not comparable; `outvoted`: so many of the `others` agree with
+   * Compares a peer's checkpoint with this node's. `unknown`: not comparable; `outvoted`: so many of the `peerCount` agree with
    * each other and not with this node that its own catalog must be the damaged one.
    */
-  compare(peer: NodeId, checkpoint: Checkpoint, others: number): "agree" | "unknown" | "differ" | "outvoted" {
-    const own = this.#own.get(checkpoint.index);
-    if (own === undefined) return "unknown";
-    if (own === checkpoint.digest) return "agree";
-    const said = this.#others.get(checkpoint.index) ?? new Map<NodeId, string>();
-    said.set(peer, checkpoint.digest);
-    this.#others.set(checkpoint.index, said);
-    forgetOldest(this.#others);
-    const alike = [...said.values()].filter((digest) => digest === checkpoint.digest).length;
+  compare(peer: NodeId, checkpoint: Checkpoint, peerCount: number): "agree" | "unknown" | "differ" | "outvoted" {
+    const localDigest = this.#localDigests.get(checkpoint.index);
+    if (localDigest === undefined) return "unknown";
+    if (localDigest === checkpoint.digest) return "agree";
+    const digestsByPeer = this.#peerDigests.get(checkpoint.index) ?? new Map<NodeId, string>();
+    digestsByPeer.set(peer, checkpoint.digest);
+    this.#peerDigests.set(checkpoint.index, digestsByPeer);
+    evictOldest(this.#peerDigests);
+    const agreeing = [...digestsByPeer.values()].filter((digest) => digest === checkpoint.digest).length;
     // Those that agree must be a majority of the whole group, this node included.
-    return alike > (others + 1) / 2 ? "outvoted" : "differ";
+    return agreeing > (peerCount + 1) / 2 ? "outvoted" : "differ";
   }
 }
 
-function forgetOldest(map: Map<LogIndex, unknown>): void {
-  if (map.size <= kept) return;
+function evictOldest(map: Map<LogIndex, unknown>): void {
+  if (map.size <= maxCheckpoints) return;
   const [oldest] = map.keys();
   if (oldest !== undefined) map.delete(oldest);
 }

@@ -12,14 +12,14 @@ import type { Clock } from "../base/clock.ts";
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import type { ConsensusCore, Effects, Entry, Envelope, Input, Leadership, LogPosition } from "../raft/types.ts";
 import type { LogStore } from "../storage/types.ts";
-import { ProposalRounds } from "./proposal-rounds.ts";
+import { ProposalBatcher } from "./proposal-rounds.ts";
 import type { QueueDepth } from "./queue-depth.ts";
-import { type Batch, WriteQueue } from "./write-queue.ts";
+import { type WriteBatch, WriteQueue } from "./write-queue.ts";
 
 /** What consensus reports. All are called synchronously, in order. */
 export interface DriverEvents {
   /** The log goes on with these entries; before they are written, and before any message of the step leaves. */
-  logged(entries: readonly Entry[]): void;
+  appended(entries: readonly Entry[]): void;
   committed(entries: readonly Entry[]): void;
   readsConfirmed(reads: Effects["confirmedReads"]): void;
   readsRefused(positions: readonly number[]): void;
@@ -28,7 +28,7 @@ export interface DriverEvents {
   contradicted(at: LogPosition): void;
   snapshotNeeded(need: NonNullable<Effects["snapshotNeeded"]>): void;
   /** The log has again all that this node had acknowledged and its disk had lost. */
-  refilled(): void;
+  acksRecovered(): void;
 }
 
 export interface DriverOptions {
@@ -40,11 +40,11 @@ export interface DriverOptions {
   /** Called once with the first storage error or bug; nothing is promised afterwards. */
   readonly onFatal: (error: unknown) => void;
   /** Set while the catalog is behind: no more entries are written until it resolves. */
-  readonly room: () => Promise<void> | undefined;
+  readonly backpressure: () => Promise<void> | undefined;
   /** Called after each synced write of the log, with its time and its number of entries. */
   readonly onSynced: (durationMs: number, entries: number) => void;
   /** Proposals of so many bytes do not wait for the round under way. */
-  readonly fullRoundBytes: number;
+  readonly maxProposalBatchBytes: number;
 }
 
 /** What a step refused. */
@@ -59,39 +59,39 @@ const maxUnwrittenBytes = 64 << 20;
 const maxCommitDelayMs = 1000;
 
 /** A timer that is late by so much shows that this process was busy, or stood still. */
-const pauseMs = 20;
+const stallThresholdMs = 20;
 
 /** Steps the core, makes its effects durable, and then sends what depends on them. */
 export class ConsensusDriver {
   readonly #options: DriverOptions;
   readonly #core: ConsensusCore;
   readonly #queue = new WriteQueue();
-  readonly #rounds: ProposalRounds;
+  readonly #batcher: ProposalBatcher;
   readonly #jobs: (() => Promise<void>)[] = [];
   #writing: Promise<void> | undefined;
   /** Whether something was queued since the queue was last checked. */
-  #isNews = false;
-  #isAwaitingRoom = false;
+  #hasNewWrites = false;
+  #isBackpressured = false;
   #lastAppended: LogIndex | undefined;
-  #lostPromises: boolean;
+  #lostAcks: boolean;
   #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
   /** Set while a commit index waits for its own write. */
-  #cancelCommit: (() => void) | undefined;
+  #cancelCommitWrite: (() => void) | undefined;
   #stopped = false;
   #failed = false;
 
   constructor(options: DriverOptions) {
     this.#options = options;
     this.#core = options.core;
-    this.#lostPromises = options.core.status().lostPromises;
-    this.#rounds = new ProposalRounds(options.clock, options.fullRoundBytes, (commands, proposers) =>
+    this.#lostAcks = options.core.status().lostAcks;
+    this.#batcher = new ProposalBatcher(options.clock, options.maxProposalBatchBytes, (commands, proposers) =>
       this.#append(commands, proposers),
     );
   }
 
   /** Starts the timers. */
   start(): void {
-    this.#arm();
+    this.#armTimer();
   }
 
   get core(): Pick<ConsensusCore, "status"> {
@@ -105,7 +105,7 @@ export class ConsensusDriver {
 
   /** Appends commands if this node leads. They may be lost, which their proposer must notice. */
   propose(commands: readonly Uint8Array[], proposer: NodeId): void {
-    this.#rounds.add(commands, proposer);
+    this.#batcher.add(commands, proposer);
   }
 
   /** Gives the core one input and carries out what follows. Does nothing once stopped. */
@@ -114,8 +114,8 @@ export class ConsensusDriver {
     if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= maxUnwrittenBytes) return tooMuchUnwritten;
     try {
       const effects = this.#core.step(this.#options.clock.monotonicMs(), input);
-      this.#carryOut(effects);
-      this.#rounds.committed(effects.commitIndex);
+      this.#handleEffects(effects);
+      this.#batcher.committed(effects.commitIndex);
       return effects;
     } catch (error) {
       this.#fail(error);
@@ -135,48 +135,48 @@ export class ConsensusDriver {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.cancel();
-    this.#cancelCommit?.();
+    this.#cancelCommitWrite?.();
     await this.#writing;
   }
 
-  #carryOut(effects: Effects): void {
+  #handleEffects(effects: Effects): void {
     // Writes are queued before the events are called: an event may step again, and its writes must come after.
     if (this.#queue.push(effects)) this.#write();
     const { events } = this.#options;
     this.#lastAppended = effects.append.at(-1)?.index ?? this.#lastAppended;
-    if (effects.append.length > 0) events.logged(effects.append);
+    if (effects.append.length > 0) events.appended(effects.append);
     for (const envelope of effects.messages) this.#options.send(envelope);
     if (effects.committed.length > 0) {
       events.committed(effects.committed);
       this.#writeCommitSoon();
     }
-    for (const load of effects.loads) this.#load(load);
+    for (const load of effects.loads) this.#loadEntries(load);
     if (effects.confirmedReads.length > 0) events.readsConfirmed(effects.confirmedReads);
     if (effects.snapshotNeeded !== undefined) events.snapshotNeeded(effects.snapshotNeeded);
-    if (effects.contradicted !== undefined) events.contradicted(effects.contradicted);
+    if (effects.committedConflict !== undefined) events.contradicted(effects.committedConflict);
     if (effects.leadership !== undefined) {
       events.leadership(effects.leadership);
-      this.#rounds.over();
+      this.#batcher.finishBatch();
     }
     if (effects.refusedReads.length > 0) events.readsRefused(effects.refusedReads);
-    if (this.#lostPromises) this.#notePromisesRefilled();
-    this.#arm();
+    if (this.#lostAcks) this.#persistAcksRecovered();
+    this.#armTimer();
   }
 
   #writeCommitSoon(): void {
-    this.#cancelCommit ??= this.#options.clock.after(maxCommitDelayMs, () => {
-      this.#cancelCommit = undefined;
+    this.#cancelCommitWrite ??= this.#options.clock.after(maxCommitDelayMs, () => {
+      this.#cancelCommitWrite = undefined;
       this.#queue.pushCommitIndex(this.#core.status().commitIndex);
       this.#write();
     });
   }
 
   /** Notes on disk that the log has again all that was promised, so that the next start may vote as usual. */
-  #notePromisesRefilled(): void {
-    this.#lostPromises = this.#core.status().lostPromises;
-    if (this.#lostPromises) return;
-    void this.#enqueueJob(() => this.#options.log.promisesRefilled());
-    this.#options.events.refilled();
+  #persistAcksRecovered(): void {
+    this.#lostAcks = this.#core.status().lostAcks;
+    if (this.#lostAcks) return;
+    void this.#enqueueJob(() => this.#options.log.markAcksRestored());
+    this.#options.events.acksRecovered();
   }
 
   /** A round of proposals: its last entry, or undefined when it was refused. */
@@ -185,7 +185,7 @@ export class ConsensusDriver {
     return refusedProposals === undefined ? this.#lastAppended : undefined;
   }
 
-  #load({ to, from, maxBytes }: { to: NodeId; from: LogIndex; maxBytes: number }): void {
+  #loadEntries({ to, from, maxBytes }: { to: NodeId; from: LogIndex; maxBytes: number }): void {
     this.#options.log.read(from, maxBytes).then(
       (entries) => this.step({ type: "entries-loaded", to, entries }),
       (error: unknown) => {
@@ -206,13 +206,13 @@ export class ConsensusDriver {
   }
 
   #write(): void {
-    this.#isNews = true;
+    this.#hasNewWrites = true;
     if (this.#writing !== undefined || this.#stopped) return;
     this.#writing = this.#writeAll().then(
       () => {
         this.#writing = undefined;
         // Effects that were queued since the last check found a write under way, and wait.
-        if (this.#isNews) this.#write();
+        if (this.#hasNewWrites) this.#write();
       },
       (error: unknown) => {
         this.#writing = undefined;
@@ -223,7 +223,7 @@ export class ConsensusDriver {
 
   async #writeAll(): Promise<void> {
     while (!this.#stopped) {
-      this.#isNews = false;
+      this.#hasNewWrites = false;
       const job = this.#jobs.shift();
       if (job !== undefined) {
         await job();
@@ -236,36 +236,36 @@ export class ConsensusDriver {
   }
 
   /** While the catalog has no room, entries wait, but votes do not. */
-  #takeBatch(): Batch | undefined {
-    const room = this.#queue.hasEntries ? this.#options.room() : undefined;
-    if (room !== undefined && !this.#isAwaitingRoom) {
-      this.#isAwaitingRoom = true;
-      void room.then(() => {
-        this.#isAwaitingRoom = false;
+  #takeBatch(): WriteBatch | undefined {
+    const backpressure = this.#queue.hasEntries ? this.#options.backpressure() : undefined;
+    if (backpressure !== undefined && !this.#isBackpressured) {
+      this.#isBackpressured = true;
+      void backpressure.then(() => {
+        this.#isBackpressured = false;
         this.#write();
       });
     }
-    return this.#queue.take(room === undefined);
+    return this.#queue.take(backpressure === undefined);
   }
 
-  async #persist({ hardState, append, commitIndex, messages }: Batch): Promise<void> {
+  async #persist({ hardState, append, commitIndex, messages }: WriteBatch): Promise<void> {
     const { clock, log, onSynced, send } = this.#options;
     if (hardState !== undefined || append.length > 0 || commitIndex !== undefined) {
-      const beganMs = clock.monotonicMs();
+      const startedMs = clock.monotonicMs();
       await log.persist({ hardState, append, commitIndex });
       this.#queue.written(append);
-      onSynced(clock.monotonicMs() - beganMs, append.length);
+      onSynced(clock.monotonicMs() - startedMs, append.length);
     }
     if (this.#stopped) return;
     for (const envelope of messages) send(envelope);
     const last = append.at(-1);
     if (last === undefined) return;
     this.step({ type: "log-persisted", last: { index: last.index, term: last.term } });
-    this.#rounds.synced(last.index);
+    this.#batcher.synced(last.index);
   }
 
   /** Keeps one timer. When the deadline moves, the old timer fires and sets the next, which is cheaper than replacing it. */
-  #arm(): void {
+  #armTimer(): void {
     const { clock } = this.#options;
     const atMs = this.#core.deadlineMs;
     if (this.#stopped || (this.#timer !== undefined && this.#timer.atMs <= atMs)) return;
@@ -276,13 +276,13 @@ export class ConsensusDriver {
     }
     const nowMs = clock.monotonicMs();
     // A far deadline has usually moved by then, which is cheapest to find out on a beat.
-    const { beatMs = Number.POSITIVE_INFINITY } = clock;
-    const wakeMs = atMs - nowMs > beatMs ? atMs - (atMs % beatMs) : atMs;
+    const { alignMs = Number.POSITIVE_INFINITY } = clock;
+    const wakeMs = atMs - nowMs > alignMs ? atMs - (atMs % alignMs) : atMs;
     const delayMs = Math.max(0, Math.ceil(wakeMs - nowMs));
     const cancel = clock.after(delayMs, () => {
       this.#timer = undefined;
       // Timers come before the network: after a pause, what has arrived meanwhile must not be taken for silence.
-      if (clock.monotonicMs() - nowMs - delayMs >= pauseMs) clock.soon(() => this.#tickIfDue());
+      if (clock.monotonicMs() - nowMs - delayMs >= stallThresholdMs) clock.defer(() => this.#tickIfDue());
       else this.#tickIfDue();
     });
     this.#timer = { atMs: wakeMs, cancel };
@@ -290,7 +290,7 @@ export class ConsensusDriver {
 
   #tickIfDue(): void {
     if (this.#options.clock.monotonicMs() >= this.#core.deadlineMs) this.step({ type: "tick" });
-    else this.#arm();
+    else this.#armTimer();
   }
 
   /** Also called for a write that fails while this node stops: what was promised before may not be on disk. */
@@ -299,7 +299,7 @@ export class ConsensusDriver {
     this.#failed = true;
     this.#stopped = true;
     this.#timer?.cancel();
-    this.#cancelCommit?.();
+    this.#cancelCommitWrite?.();
     this.#options.onFatal(error);
   }
 }

@@ -1,6 +1,6 @@
 import type { ClientId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
-import { fileNameAt } from "../catalog/key-space.ts";
+import { fileNameOffset } from "../catalog/key-space.ts";
 import { clientFilesKey, fileKey, keyText, parseFileKey } from "../catalog/keys.ts";
 import type { FileName } from "../catalog/names.ts";
 import type { ChangedRow } from "../catalog/overlay.ts";
@@ -19,7 +19,7 @@ export type FileListener = (change: FileChange) => void;
 
 /** Listeners for changes of one file, of all files of a client, or of all files. */
 export class FileWatch {
-  readonly #all = new Listeners<readonly ChangedRow[]>();
+  readonly #globalListeners = new Listeners<readonly ChangedRow[]>();
   readonly #byKey = new Map<string, { readonly listeners: Listeners<FileChange>; count: number }>();
 
   /** The result ends it, and is called once. */
@@ -38,20 +38,20 @@ export class FileWatch {
 
   /** Reports the rows of the file table that each apply changed. The result ends it. */
   watchAll(listener: (rows: readonly ChangedRow[]) => void): () => void {
-    return this.#all.add(listener);
+    return this.#globalListeners.add(listener);
   }
 
   /** Rows of the file table that an apply changed. */
-  changed(rows: readonly ChangedRow[]): void {
-    if (rows.length > 0) this.#all.tell(rows);
+  notify(rows: readonly ChangedRow[]): void {
+    if (rows.length > 0) this.#globalListeners.emit(rows);
     if (this.#byKey.size === 0) return;
     for (const row of rows) {
       const key = keyText(row.key);
-      const watched = [this.#byKey.get(key), this.#byKey.get(key.slice(0, fileNameAt))];
-      const all = watched.filter((each) => each !== undefined);
-      if (all.length === 0) continue;
+      const watched = [this.#byKey.get(key), this.#byKey.get(key.slice(0, fileNameOffset))];
+      const matching = watched.filter((entry) => entry !== undefined);
+      if (matching.length === 0) continue;
       const change = changeOf(row);
-      for (const { listeners } of all) listeners.tell(change);
+      for (const { listeners } of matching) listeners.emit(change);
     }
   }
 }

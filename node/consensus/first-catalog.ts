@@ -2,39 +2,39 @@ import type { DepositoError } from "../base/errors.ts";
 import { logIndex, type NodeId } from "../base/ids.ts";
 import { decodeProposal } from "../catalog/codec.ts";
 import { refuseExpired } from "../catalog/recent-commands.ts";
-import type { MemberFacts } from "../catalog/types.ts";
+import type { MemberInfo } from "../catalog/types.ts";
 import type { LogStore } from "../storage/types.ts";
-import { howToAdd } from "./founding.ts";
-import { whatToDo } from "./group-health.ts";
-import { type KnownCommand, type PulledSnapshot, pullSnapshot, type SnapshotPull } from "./snapshot-install.ts";
+import { addNodeHint } from "./founding.ts";
+import { disasterRecoveryHint } from "./group-health.ts";
+import { type KnownCommand, type PulledSnapshot, pullSnapshot, type SnapshotPullOptions } from "./snapshot-install.ts";
 
-export interface FirstCatalogOptions extends Omit<SnapshotPull, "onRefusal" | "onTransfer"> {
-  readonly self: MemberFacts;
+export interface InitialCatalogPullOptions extends Omit<SnapshotPullOptions, "onRefusal" | "onTransfer"> {
+  readonly self: MemberInfo;
 }
 
-const sayEveryMs = 60_000;
+const logIntervalMs = 60_000;
 
 /**
  * Gets a catalog for a node that has no usable one, before it takes part in the group. It waits as long as another node may
  * have one. When all have answered that they have none, an operator must act, and it says so.
  */
-export class FirstCatalog {
-  readonly #pull: FirstCatalogOptions;
+export class InitialCatalogPull {
+  readonly #options: InitialCatalogPullOptions;
   /** The last refusal of each source. */
   readonly #refusals = new Map<NodeId, DepositoError>();
-  #saidMs: number | undefined;
+  #lastLoggedMs: number | undefined;
 
-  constructor(pull: FirstCatalogOptions) {
-    this.#pull = pull;
+  constructor(options: InitialCatalogPullOptions) {
+    this.#options = options;
   }
 
   pull(): Promise<PulledSnapshot> {
-    this.#say();
+    this.#logIfStuck();
     return pullSnapshot({
-      ...this.#pull,
+      ...this.#options,
       onRefusal: (source, error) => {
         this.#refusals.set(source, error);
-        this.#say();
+        this.#logIfStuck();
       },
     });
   }
@@ -42,37 +42,38 @@ export class FirstCatalog {
   /** Why this node does not serve yet. */
   get reasons(): readonly string[] {
     const answers = [...this.#refusals.values()].map(({ message }) => message);
-    if (this.#isHopeless) return [`no node of the group has a usable catalog. ${whatToDo}`, ...answers];
-    if (this.#wasRemoved) return [`not in the group any more: ${howToAdd(this.#pull.self)}`, ...answers];
+    if (this.#noPeerHasCatalog)
+      return [`no node of the group has a usable catalog. ${disasterRecoveryHint}`, ...answers];
+    if (this.#wasRemoved) return [`not in the group any more: ${addNodeHint(this.#options.self)}`, ...answers];
     return ["this node has no usable catalog and waits for one from a peer", ...answers];
   }
 
-  get #isHopeless(): boolean {
-    return this.#pull.sources().every((source) => this.#refusals.get(source)?.code === "no-catalog");
+  get #noPeerHasCatalog(): boolean {
+    return this.#options.sources().every((source) => this.#refusals.get(source)?.code === "no-catalog");
   }
 
   /** This node was removed before it ever had a catalog: no node that answers knows it, until it is added again. */
   get #wasRemoved(): boolean {
     const answers = [...this.#refusals.values()].filter(({ code }) => code !== "peer-unreachable");
-    return this.#pull.atLeast() === 0 && answers.length > 0 && answers.every(({ code }) => code === "not-a-member");
+    return this.#options.minIndex() === 0 && answers.length > 0 && answers.every(({ code }) => code === "not-a-member");
   }
 
-  #say(): void {
-    if (!this.#isHopeless && !this.#wasRemoved) return;
-    const nowMs = this.#pull.clock.monotonicMs();
-    if (this.#saidMs !== undefined && nowMs - this.#saidMs < sayEveryMs) return;
-    this.#saidMs = nowMs;
-    const [trouble, ...answers] = this.reasons;
-    if (this.#wasRemoved) this.#pull.logger.info({ answers }, trouble);
-    else this.#pull.logger.error({ answers }, trouble);
+  #logIfStuck(): void {
+    if (!this.#noPeerHasCatalog && !this.#wasRemoved) return;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.#lastLoggedMs !== undefined && nowMs - this.#lastLoggedMs < logIntervalMs) return;
+    this.#lastLoggedMs = nowMs;
+    const [summary, ...answers] = this.reasons;
+    if (this.#wasRemoved) this.#options.logger.info({ answers }, summary);
+    else this.#options.logger.error({ answers }, summary);
   }
 }
 
-const lookedAtEntries = 256;
-const lookedAtBytes = 16 << 20;
+const maxScannedEntries = 256;
+const maxScannedBytes = 16 << 20;
 
 /** The last command that the log of a node without a catalog is sure of; undefined where there is none near its committed end. */
-export async function lastCommandIn(
+export async function lastCommittedCommand(
   log: {
     readonly recovered: Pick<LogStore["recovered"], "base" | "commitIndex">;
     readonly read: LogStore["read"];
@@ -80,8 +81,8 @@ export async function lastCommandIn(
   windowEntries: number,
 ): Promise<KnownCommand | undefined> {
   const { base, commitIndex } = log.recovered;
-  const first = logIndex(Math.max(base.index, commitIndex - lookedAtEntries) + 1);
-  const entries = first > commitIndex ? [] : await log.read(first, lookedAtBytes);
+  const first = logIndex(Math.max(base.index, commitIndex - maxScannedEntries) + 1);
+  const entries = first > commitIndex ? [] : await log.read(first, maxScannedBytes);
   const last = entries.findLast(({ kind, index }) => kind === "command" && index <= commitIndex);
   if (last === undefined) return undefined;
   const proposal = decodeProposal(last.data);

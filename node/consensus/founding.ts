@@ -15,8 +15,8 @@
  * so it cannot vote twice.
  */
 import { createHash } from "node:crypto";
-import { pause, unlessAborted } from "../base/aborting.ts";
-import { addressText } from "../base/addresses.ts";
+import { sleep, unlessAborted } from "../base/aborting.ts";
+import { formatAddress } from "../base/addresses.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { type BackupId, type NodeId, parseClusterId } from "../base/ids.ts";
@@ -24,13 +24,13 @@ import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/logger.ts";
 import { currentLevel, firstLevel } from "../catalog/level.ts";
 import { isStaying } from "../catalog/members.ts";
-import type { Address, Founding, MemberFacts } from "../catalog/types.ts";
+import type { Address, Founding, MemberInfo } from "../catalog/types.ts";
 import type { Hello, Roster } from "../peers/calls/hello.ts";
 
 export interface FoundingOptions {
   readonly clusterName: string;
   /** This node, in the incarnation that its claimed directory gave it. */
-  readonly self: MemberFacts;
+  readonly self: MemberInfo;
   /** The backup that this node's catalog came from; undefined: it brings none. */
   readonly restored?: BackupId | undefined;
   /** Every node of the configuration. */
@@ -39,7 +39,7 @@ export interface FoundingOptions {
   readonly level?: number;
   readonly hello: (address: Address) => Promise<Hello>;
   /** Sets what this node answers to a hello. */
-  readonly introduce: (hello: Hello) => void;
+  readonly setHello: (hello: Hello) => void;
   /** Called with what is waited for, at each attempt. */
   readonly onWaiting: (reason: string) => void;
   readonly clock: Clock;
@@ -48,13 +48,13 @@ export interface FoundingOptions {
 }
 
 /** How a node without a group begins. */
-export type Beginning =
+export type FoundOrJoin =
   | { readonly type: "found"; readonly founding: Founding }
   | { readonly type: "join"; readonly roster: Roster };
 
 const retryMs = 100;
 /** How often a waiting node logs the reason. */
-const sayEveryMs = 5000;
+const logIntervalMs = 5000;
 
 /**
  * Finds out how the group was founded, founds it with the other seeds, or waits until an operator adds this node. Rejects
@@ -62,54 +62,54 @@ const sayEveryMs = 5000;
  * @throws {DepositoError} `data-directory-foreign`: the peers know this node in another incarnation; `config-invalid`: they are
  *   others than the configuration says.
  */
-export async function agreeOnFounding(options: FoundingOptions): Promise<Beginning> {
-  const { clusterName, self, restored, clock, signal, level: own = currentLevel } = options;
-  options.introduce({ ...blankHello(self, restored, own), clusterName });
-  const others = options.seeds.filter(({ id }) => id !== self.id);
-  const say = waitingVoice(options);
+export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOrJoin> {
+  const { clusterName, self, restored, clock, signal, level: localLevel = currentLevel } = options;
+  options.setHello({ ...blankHello(self, restored, localLevel), clusterName });
+  const otherSeeds = options.seeds.filter(({ id }) => id !== self.id);
+  const waitLog = createWaitLogger(options);
   for (;;) {
     signal.throwIfAborted();
     // Only answers of this round count: a seed may have founded the group since an earlier one, and been emptied then.
-    const asked = await unlessAborted(signal, Promise.all(others.map((seed) => askHello(options, seed))));
-    const hellos = asked.filter((answer) => "self" in answer);
-    const roster = newest(hellos.flatMap((each) => each.roster ?? []));
+    const responses = await unlessAborted(signal, Promise.all(otherSeeds.map((seed) => sendHello(options, seed))));
+    const hellos = responses.filter((response) => "self" in response);
+    const roster = newestRoster(hellos.flatMap((hello) => hello.roster ?? []));
     if (roster !== undefined) {
-      const beginning = placeIn(roster, options);
-      if (beginning !== undefined) return beginning;
-      say.joining(roster);
+      const decision = decideFoundOrJoin(roster, options);
+      if (decision !== undefined) return decision;
+      waitLog.joining(roster);
     } else {
-      const seen = new Map([self, ...hellos.map((hello) => hello.self)].map((facts) => [facts.id, facts]));
+      const seen = new Map([self, ...hellos.map((hello) => hello.self)].map((fields) => [fields.id, fields]));
       const missing = options.seeds.filter(({ id }) => !seen.has(id)).map(({ id }) => id);
       const differing = hellos.filter((hello) => hello.restored !== restored).map((hello) => hello.self.id);
       // Each would found a group of its own, which it could leave only with an emptied directory.
       const misnamed = hellos.find((hello) => (hello.clusterName ?? clusterName) !== clusterName);
-      if (misnamed !== undefined) say.misnamed(misnamed);
+      if (misnamed !== undefined) waitLog.misnamed(misnamed);
       else if (missing.length === 0 && differing.length === 0) {
-        const level = Math.min(own, ...hellos.map((hello) => hello.level ?? firstLevel));
-        return { type: "found", founding: foundingOf(clusterName, [...seen.values()], restored, level) };
-      } else if (differing.length > 0) say.differing(differing);
+        const level = Math.min(localLevel, ...hellos.map((hello) => hello.level ?? firstLevel));
+        return { type: "found", founding: createFounding(clusterName, [...seen.values()], restored, level) };
+      } else if (differing.length > 0) waitLog.differing(differing);
       else {
-        const errors = asked.filter((answer) => answer instanceof DepositoError).map(({ message }) => message);
-        say.founding(missing, errors);
+        const errors = responses.filter((response) => response instanceof DepositoError).map(({ message }) => message);
+        waitLog.founding(missing, errors);
       }
     }
-    await pause(clock, retryMs, signal);
+    await sleep(clock, retryMs, signal);
   }
 }
 
 /** How a node introduces itself that has no catalog of a group yet. */
-export function blankHello(self: MemberFacts, restored?: BackupId, level = currentLevel): Hello {
+export function blankHello(self: MemberInfo, restored?: BackupId, level = currentLevel): Hello {
   return { self, roster: undefined, restored, level };
 }
 
 /** Logs what is waited for: other seeds after a while, an operator at once; then from time to time. */
-function waitingVoice({ clusterName, self, onWaiting, clock, logger }: FoundingOptions) {
-  let dueMs = clock.monotonicMs() + sayEveryMs;
+function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: FoundingOptions) {
+  let dueMs = clock.monotonicMs() + logIntervalMs;
   let isJoining = false;
   const isDue = (): boolean => {
     const nowMs = clock.monotonicMs();
     if (nowMs < dueMs) return false;
-    dueMs = nowMs + sayEveryMs;
+    dueMs = nowMs + logIntervalMs;
     return true;
   };
   return {
@@ -135,7 +135,7 @@ function waitingVoice({ clusterName, self, onWaiting, clock, logger }: FoundingO
     joining({ clusterName: cluster }: Roster): void {
       if (!isJoining) dueMs = Number.NEGATIVE_INFINITY;
       isJoining = true;
-      const reason = `not in the group yet: ${howToAdd(self)}`;
+      const reason = `not in the group yet: ${addNodeHint(self)}`;
       onWaiting(reason);
       if (isDue()) logger.info({ cluster }, reason);
     },
@@ -143,21 +143,21 @@ function waitingVoice({ clusterName, self, onWaiting, clock, logger }: FoundingO
 }
 
 /** Tells an operator how to add a node. */
-export function howToAdd({ id, peer }: Pick<MemberFacts, "id" | "peer">): string {
+export function addNodeHint({ id, peer }: Pick<MemberInfo, "id" | "peer">): string {
   return `add this node with POST /v1/cluster/nodes ${JSON.stringify({ id, peer })} on a node of the group`;
 }
 
 /** Why there is no answer, while a seed gives none. @throws {DepositoError} `config-invalid`: it has another secret, or is another node. */
-async function askHello(
+async function sendHello(
   { hello }: FoundingOptions,
   seed: { readonly id: NodeId; readonly peer: Address },
 ): Promise<Hello | DepositoError> {
   try {
-    const answer = await hello(seed.peer);
-    if (answer.self.id === seed.id) return answer;
+    const response = await hello(seed.peer);
+    if (response.self.id === seed.id) return response;
     throw new DepositoError(
       "config-invalid",
-      `${addressText(seed.peer)} is configured as ${seed.id}, but ${answer.self.id} answers there`,
+      `${formatAddress(seed.peer)} is configured as ${seed.id}, but ${response.self.id} answers there`,
     );
   } catch (error) {
     // A node that ends as no member counts as removed, and is not started again.
@@ -167,7 +167,7 @@ async function askHello(
   }
 }
 
-function newest(rosters: readonly Roster[]): Roster | undefined {
+function newestRoster(rosters: readonly Roster[]): Roster | undefined {
   return rosters.reduce<Roster | undefined>(
     (best, roster) => (best !== undefined && best.applied >= roster.applied ? best : roster),
     undefined,
@@ -175,7 +175,7 @@ function newest(rosters: readonly Roster[]): Roster | undefined {
 }
 
 /** How this node begins in an existing group; undefined while it has to be added. */
-function placeIn(roster: Roster, options: FoundingOptions): Beginning | undefined {
+function decideFoundOrJoin(roster: Roster, options: FoundingOptions): FoundOrJoin | undefined {
   const { self, clusterName, restored } = options;
   if (roster.clusterName !== clusterName)
     throw new DepositoError(
@@ -186,29 +186,29 @@ function placeIn(roster: Roster, options: FoundingOptions): Beginning | undefine
   // While the former incarnation of this id is leaving, this node waits for its place.
   if (member === undefined || (member.incarnation !== self.incarnation && !isStaying(member))) return undefined;
   if (member.incarnation !== self.incarnation)
-    throw new DepositoError("data-directory-foreign", otherDirectory(roster, options));
+    throw new DepositoError("data-directory-foreign", foreignDirectoryMessage(roster, options));
   // While nothing has changed since, the first catalog needs no other node: a seed that comes late writes it by itself.
   // That roster has the node's first incarnation: one that was removed and added again since would take itself for removed.
   const founders = roster.members.filter(({ state }) => state !== "lost");
   const isFounder = member.life === Math.min(...founders.map(({ life }) => life));
   const levels = Array.from({ length: currentLevel }, (_, below) => currentLevel - below);
   const founding = levels
-    .map((level) => foundingOf(clusterName, founders, restored, level))
+    .map((level) => createFounding(clusterName, founders, restored, level))
     .find(({ clusterId }) => clusterId === roster.clusterId);
   return founding !== undefined && isFounder ? { type: "found", founding } : { type: "join", roster };
 }
 
 /** A running group has changes that the backup lacks, so it is never replaced by one. */
-function otherDirectory({ clusterId, clusterName }: Roster, { self, restored }: FoundingOptions): string {
-  const again = `remove the node with DELETE /v1/cluster/nodes/${self.id}, start it, and add it again`;
+function foreignDirectoryMessage({ clusterId, clusterName }: Roster, { self, restored }: FoundingOptions): string {
+  const reAddHint = `remove the node with DELETE /v1/cluster/nodes/${self.id}, start it, and add it again`;
   if (restored === undefined)
     return (
       `node ${self.id} is a known member of ${clusterName}, but its data directory is new or was emptied: bring the old ` +
-      `directory back, or ${again}`
+      `directory back, or ${reAddHint}`
     );
   return (
     `node ${self.id} was restored from a backup, but the group ${clusterId} runs, and knows it by another data directory. ` +
-    `Do not restore that group again: all that came since the backup would be lost. To take this node in, ${again}. ` +
+    `Do not restore that group again: all that came since the backup would be lost. To take this node in, ${reAddHint}. ` +
     "Only a group that is to be given up is stopped instead, every node of it"
   );
 }
@@ -217,16 +217,16 @@ function otherDirectory({ clusterId, clusterName }: Roster, { self, restored }: 
  * The same on every seed: sorted by id, and the group's id is a digest of everything, the backup included. So a late seed
  * can tell from the id by which rules the others began.
  */
-export function foundingOf(
+export function createFounding(
   clusterName: string,
-  members: readonly MemberFacts[],
+  members: readonly MemberInfo[],
   restored?: BackupId,
   level = currentLevel,
 ): Founding {
   const sorted = members
-    .map(({ id, incarnation, role, zone, api, peer }): MemberFacts => ({ id, incarnation, role, zone, api, peer }))
+    .map(({ id, incarnation, role, zone, api, peer }): MemberInfo => ({ id, incarnation, role, zone, api, peer }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  const facts = sorted.map(({ id, incarnation, role, zone, api, peer }) => [
+  const fields = sorted.map(({ id, incarnation, role, zone, api, peer }) => [
     id,
     incarnation,
     role,
@@ -236,10 +236,10 @@ export function foundingOf(
     peer.host,
     peer.port,
   ]);
-  const rules = level === firstLevel ? [] : [level];
+  const levelPart = level === firstLevel ? [] : [level];
   const digest = createHash("sha256")
     // The last part distinguishes catalogs whose indexes begin far above the backup's from older ones that continue them.
-    .update(JSON.stringify([clusterName, facts, ...(restored === undefined ? rules : [restored, "apart"])]))
+    .update(JSON.stringify([clusterName, fields, ...(restored === undefined ? levelPart : [restored, "apart"])]))
     .digest("hex");
   const text = [8, 12, 16, 20, 32].map((end, i, ends) => digest.slice(ends[i - 1] ?? 0, end)).join("-");
   const clusterId = parseClusterId(text);

@@ -4,11 +4,11 @@ import type { NodeStatus } from "../peers/status.ts";
 import type { Gossip } from "./types.ts";
 
 /** A node is alive while it is connected and has sent something within this time. */
-const aliveMs = 2500;
+const livenessTimeoutMs = 2500;
 /** How long this node's own status is reused, because every deposit reads it several times. */
-const ownStatusMs = 20;
+const localStatusCacheMs = 20;
 
-interface Heard {
+interface PeerEntry {
   status: NodeStatus | undefined;
   seenMs: number;
   seenWallMs: number;
@@ -19,62 +19,62 @@ export interface GossipTableOptions {
   readonly clock: Clock;
   readonly isConnected: (node: NodeId) => boolean;
   /** This node's present status. */
-  readonly ownStatus: () => NodeStatus;
+  readonly buildLocalStatus: () => NodeStatus;
 }
 
 /** The last status of every node, and when the node last sent anything. */
 export class GossipTable implements Gossip {
   readonly #options: GossipTableOptions;
-  readonly #heard = new Map<NodeId, Heard>();
-  readonly #beganMs: number;
-  #latest: { readonly status: NodeStatus; readonly atMs: number } | undefined;
+  readonly #peers = new Map<NodeId, PeerEntry>();
+  readonly #startedMs: number;
+  #cachedStatus: { readonly status: NodeStatus; readonly atMs: number } | undefined;
 
   constructor(options: GossipTableOptions) {
     this.#options = options;
-    this.#beganMs = options.clock.monotonicMs();
+    this.#startedMs = options.clock.monotonicMs();
   }
 
   /** Any frame from a peer shows that it runs. */
-  heardFrom(node: NodeId, status?: NodeStatus): void {
+  markSeen(node: NodeId, status?: NodeStatus): void {
     const { clock } = this.#options;
-    let heard = this.#heard.get(node);
-    if (heard === undefined) {
-      heard = { status: undefined, seenMs: 0, seenWallMs: 0 };
-      this.#heard.set(node, heard);
+    let entry = this.#peers.get(node);
+    if (entry === undefined) {
+      entry = { status: undefined, seenMs: 0, seenWallMs: 0 };
+      this.#peers.set(node, entry);
     }
-    heard.seenMs = clock.monotonicMs();
-    heard.seenWallMs = clock.wallMs();
+    entry.seenMs = clock.monotonicMs();
+    entry.seenWallMs = clock.wallMs();
     if (status === undefined) return;
     // After a start a node does not report its promises before its peers have told it the former ones.
-    heard.status = status.promises === undefined ? { ...status, promises: heard.status?.promises } : status;
+    entry.status = status.promises === undefined ? { ...status, promises: entry.status?.promises } : status;
   }
 
   /** Whether a status of this peer has arrived since this node started. */
   hasStatusOf(peer: NodeId): boolean {
-    return this.#heard.get(peer)?.status !== undefined;
+    return this.#peers.get(peer)?.status !== undefined;
   }
 
   of(node: NodeId): ReturnType<Gossip["of"]> {
     const { self, clock } = this.#options;
-    if (node === self) return { status: this.own, lastSeenWallMs: clock.wallMs(), alive: true };
-    const heard = this.#heard.get(node);
-    if (heard?.status === undefined) return undefined;
-    return { status: heard.status, lastSeenWallMs: heard.seenWallMs, alive: !this.isSilent(node) };
+    if (node === self) return { status: this.localStatus, lastSeenWallMs: clock.wallMs(), alive: true };
+    const entry = this.#peers.get(node);
+    if (entry?.status === undefined) return undefined;
+    return { status: entry.status, lastSeenWallMs: entry.seenWallMs, alive: !this.isSilent(node) };
   }
 
   isSilent(node: NodeId): boolean {
     const { self, clock, isConnected } = this.#options;
     if (node === self) return false;
-    const heard = this.#heard.get(node);
-    if (heard !== undefined && !isConnected(node)) return true;
-    return clock.monotonicMs() - (heard?.seenMs ?? this.#beganMs) >= aliveMs;
+    const entry = this.#peers.get(node);
+    if (entry !== undefined && !isConnected(node)) return true;
+    return clock.monotonicMs() - (entry?.seenMs ?? this.#startedMs) >= livenessTimeoutMs;
   }
 
-  /** This node's status, at most `ownStatusMs` old. */
-  get own(): NodeStatus {
+  /** This node's status, at most `localStatusCacheMs` old. */
+  get localStatus(): NodeStatus {
     const nowMs = this.#options.clock.monotonicMs();
-    if (this.#latest === undefined || nowMs - this.#latest.atMs >= ownStatusMs)
-      this.#latest = { status: this.#options.ownStatus(), atMs: nowMs };
-    return this.#latest.status;
+    if (this.#cachedStatus === undefined || nowMs - this.#cachedStatus.atMs >= localStatusCacheMs)
+      this.#cachedStatus = { status: this.#options.buildLocalStatus(), atMs: nowMs };
+    return this.#cachedStatus.status;
   }
 }

@@ -1,6 +1,6 @@
 import type { Incarnation, NodeId } from "../base/ids.ts";
-import type { Address, MemberFacts } from "../catalog/types.ts";
-import type { Place, Places } from "../peers/membership.ts";
+import type { Address, MemberInfo } from "../catalog/types.ts";
+import type { AddressBook, NodeAddress } from "../peers/membership.ts";
 import type { PeerDirectory } from "../peers/types.ts";
 import type { NodeIdentity } from "../storage/types.ts";
 
@@ -9,16 +9,16 @@ export interface MemberDirectoryOptions {
   /** The addresses in this node's configuration file, which are tried before those of the roster, so that nodes can move. */
   readonly configured: readonly { readonly id: NodeId; readonly peer: Address }[];
   /** The members by the catalog; undefined while there is none. */
-  readonly members: () => readonly MemberFacts[] | undefined;
+  readonly members: () => readonly MemberInfo[] | undefined;
 }
 
 /** The peers: members by the catalog, with addresses by the configuration file. */
-export class MemberDirectory implements PeerDirectory, Places {
+export class MemberDirectory implements PeerDirectory, AddressBook {
   readonly #options: MemberDirectoryOptions;
   /** Where each member was looked for in vain since it was last looked for everywhere. */
-  readonly #missed = new Map<NodeId, readonly Address[]>();
+  readonly #failedAddresses = new Map<NodeId, readonly Address[]>();
   /** Where each node last said that it is, and then where others last said so. */
-  readonly #said = new Map<NodeId, readonly Address[]>();
+  readonly #advertisedAddresses = new Map<NodeId, readonly Address[]>();
 
   constructor(options: MemberDirectoryOptions) {
     this.#options = options;
@@ -37,38 +37,46 @@ export class MemberDirectory implements PeerDirectory, Places {
   }
 
   /** Whether that node is found without a catalog too: it is where the configuration says. */
-  isAsConfigured(node: NodeId): boolean {
+  isAtConfiguredAddress(node: NodeId): boolean {
     const configured = this.#options.configured.find(({ id }) => id === node);
     const found = this.peers().find(({ id }) => id === node);
-    return configured !== undefined && found !== undefined && isSame(configured.peer, found.address);
+    return configured !== undefined && found !== undefined && isSameAddress(configured.peer, found.address);
   }
 
-  readonly missed: PeerDirectory["missed"] = (node, address) => {
-    const missed = this.#missed.get(node) ?? [];
-    if (!missed.some((each) => isSame(each, address))) this.#missed.set(node, [...missed, address]);
+  readonly reportUnreachable: PeerDirectory["reportUnreachable"] = (node, address) => {
+    const missed = this.#failedAddresses.get(node) ?? [];
+    if (!missed.some((candidate) => isSameAddress(candidate, address)))
+      this.#failedAddresses.set(node, [...missed, address]);
   };
 
   /** Only of nodes that are not where the configuration of this one says: few are, and of too many for a handshake the last ones are told. */
-  places(): readonly Place[] {
+  announcedAddresses(): readonly NodeAddress[] {
     const { configured } = this.#options;
     const { nodeId } = this.self;
-    const own = configured.filter(({ id }) => id === nodeId).map(({ id, peer }) => ({ id, address: peer }));
-    const others = [...this.#said]
+    const local = configured.filter(({ id }) => id === nodeId).map(({ id, peer }) => ({ id, address: peer }));
+    const others = [...this.#advertisedAddresses]
       .flatMap(([id, [address]]) => (address === undefined ? [] : [{ id, address }]))
-      .filter(({ id, address }) => !configured.some((each) => each.id === id && isSame(each.peer, address)));
-    const all = [...own, ...others.reverse()];
+      .filter(
+        ({ id, address }) =>
+          !configured.some((candidate) => candidate.id === id && isSameAddress(candidate.peer, address)),
+      );
+    const all = [...local, ...others.reverse()];
     let sizeBytes = 0;
-    const tooMany = all.findIndex((place) => (sizeBytes += Buffer.byteLength(JSON.stringify(place))) > placesBytes);
-    return tooMany < 0 ? all : all.slice(0, tooMany);
+    const overflowIndex = all.findIndex(
+      (entry) => (sizeBytes += Buffer.byteLength(JSON.stringify(entry))) > maxAdvertisedBytes,
+    );
+    return overflowIndex < 0 ? all : all.slice(0, overflowIndex);
   }
 
-  learned(from: NodeId, places: readonly Place[]): void {
+  learnAddresses(from: NodeId, addresses: readonly NodeAddress[]): void {
     const { nodeId } = this.self;
-    for (const { id, address } of places) {
+    for (const { id, address } of addresses) {
       if (id === nodeId || !this.#isKnown(id)) continue;
-      const others = (this.#said.get(id) ?? []).filter((each) => !isSame(each, address));
+      const others = (this.#advertisedAddresses.get(id) ?? []).filter(
+        (candidate) => !isSameAddress(candidate, address),
+      );
       const all = id === from ? [address, ...others] : [...others.slice(0, 1), address, ...others.slice(1)];
-      this.#said.set(id, all.slice(0, mostPlacesOfOne));
+      this.#advertisedAddresses.set(id, all.slice(0, maxAddressesPerNode));
     }
   }
 
@@ -78,12 +86,17 @@ export class MemberDirectory implements PeerDirectory, Places {
   }
 
   /** Each may be out of date: a node can move, and one that was removed can be added again on another machine. */
-  #addressOf(node: NodeId, configured: Address | undefined, added: Address): Address {
-    const places = [...(configured ? [configured] : []), added, ...(this.#said.get(node) ?? [])];
-    const isMissed = (place: Address) => this.#missed.get(node)?.some((each) => isSame(each, place)) === true;
-    const next = places.find((place) => !isMissed(place));
-    if (next === undefined) this.#missed.delete(node);
-    return next ?? places[0] ?? added;
+  #addressOf(node: NodeId, configured: Address | undefined, rosterAddress: Address): Address {
+    const candidates = [
+      ...(configured ? [configured] : []),
+      rosterAddress,
+      ...(this.#advertisedAddresses.get(node) ?? []),
+    ];
+    const hasFailed = (entry: Address) =>
+      this.#failedAddresses.get(node)?.some((candidate) => isSameAddress(candidate, entry)) === true;
+    const next = candidates.find((entry) => !hasFailed(entry));
+    if (next === undefined) this.#failedAddresses.delete(node);
+    return next ?? candidates[0] ?? rosterAddress;
   }
 
   /** Present and former addresses of the group, including those of the configuration. */
@@ -98,7 +111,7 @@ export class MemberDirectory implements PeerDirectory, Places {
    * Without a catalog the incarnations are unknown. Then every configured node that proves the secret is admitted: this node
    * only pulls a catalog from it, whose digest is checked, and serves none itself.
    */
-  admits(nodeId: NodeId, incarnation: Incarnation): boolean {
+  isMember(nodeId: NodeId, incarnation: Incarnation): boolean {
     const { configured, members } = this.#options;
     const known = members();
     if (known === undefined) return configured.some(({ id }) => id === nodeId);
@@ -106,10 +119,10 @@ export class MemberDirectory implements PeerDirectory, Places {
   }
 }
 
-function isSame(one: Address, other: Address): boolean {
+function isSameAddress(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
 /** What a message of a handshake has room for besides the rest of it. */
-const placesBytes = 6 * 1024;
-const mostPlacesOfOne = 3;
+const maxAdvertisedBytes = 6 * 1024;
+const maxAddressesPerNode = 3;

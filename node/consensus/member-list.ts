@@ -1,24 +1,24 @@
 import { DepositoError } from "../base/errors.ts";
 import type { Incarnation, LogIndex, NodeId } from "../base/ids.ts";
-import type { MemberFacts, MemberRecord } from "../catalog/types.ts";
+import type { MemberInfo, MemberRecord } from "../catalog/types.ts";
 
 /** The members as this node has applied them, and its own place among them. */
 export class MemberList {
   readonly #self: NodeId;
   /** Names this node's own membership: an id may be removed, and added again for another data directory. */
-  readonly life: LogIndex;
+  readonly epoch: LogIndex;
   #members: readonly MemberRecord[];
 
   /** @throws {DepositoError} `not-a-member` when the list says that this node was removed. */
   constructor(
     self: { readonly id: NodeId; readonly incarnation: Incarnation },
-    group: { readonly clusterName: string; readonly members: readonly MemberRecord[] },
+    cluster: { readonly clusterName: string; readonly members: readonly MemberRecord[] },
   ) {
-    const { clusterName, members } = group;
-    const own = members.find(({ id, incarnation }) => id === self.id && incarnation === self.incarnation);
-    if (own === undefined) throw removedError(self.id, clusterName);
+    const { clusterName, members } = cluster;
+    const localMember = members.find(({ id, incarnation }) => id === self.id && incarnation === self.incarnation);
+    if (localMember === undefined) throw removedError(self.id, clusterName);
     this.#self = self.id;
-    this.life = own.life;
+    this.epoch = localMember.life;
     this.#members = members;
   }
 
@@ -29,12 +29,12 @@ export class MemberList {
   /** Replaces the list by a newer one; false when this node is not in it any more. */
   update(members: readonly MemberRecord[]): boolean {
     this.#members = members;
-    return members.some(({ id, life }) => id === this.#self && life === this.life);
+    return members.some(({ id, life: epoch }) => id === this.#self && epoch === this.epoch);
   }
 }
 
 /** What this node's configuration says of it in vain: the group keeps the role and the zone that a node came in with. */
-export function withoutEffect(self: MemberFacts, members: readonly MemberFacts[]): string | undefined {
+export function ignoredSettingsWarning(self: MemberInfo, members: readonly MemberInfo[]): string | undefined {
   const known = members.find(({ id }) => id === self.id) ?? self;
   const changed = (["role", "zone"] as const).filter((setting) => known[setting] !== self[setting]);
   if (changed.length === 0) return undefined;

@@ -1,12 +1,12 @@
 import type { CommandId, LogIndex } from "../base/ids.ts";
 import { mayChangeMembers } from "../catalog/codec.ts";
-import { foreseenMembers, type GroupAt } from "../catalog/foreseen-members.ts";
+import { type ClusterAtIndex, pendingMembers } from "../catalog/foreseen-members.ts";
 import type { MemberRecord } from "../catalog/types.ts";
 import type { Roster } from "../peers/calls/hello.ts";
 import type { Entry } from "../raft/types.ts";
 
 /** The members by the catalog, and up to which entry. */
-export interface AppliedGroup extends GroupAt {
+export interface AppliedMembership extends ClusterAtIndex {
   readonly applied: LogIndex;
 }
 
@@ -15,59 +15,61 @@ export interface AppliedGroup extends GroupAt {
  * append on, and has ids only. The catalog, which knows their incarnations, may be far behind the log, for example
  * after a power cut: by it alone, the vote of a former incarnation could count for the present one.
  */
-export class MembersByLog {
-  readonly #isKnown: (id: CommandId) => boolean;
+export class LogMembership {
+  readonly #isRecentCommand: (id: CommandId) => boolean;
   readonly #windowEntries: number | undefined;
-  #group: AppliedGroup;
+  #applied: AppliedMembership;
   /** Entries that are not applied yet and may change members or configuration. */
   #pending: readonly Entry[];
   #added: readonly MemberRecord[] = [];
 
   /** `unapplied`: the log beyond what the group is known at. `isKnown`: whether the catalog has a command already. */
   constructor(
-    group: AppliedGroup,
+    membership: AppliedMembership,
     unapplied: readonly Entry[],
     isKnown: (id: CommandId) => boolean,
     windowEntries?: number,
   ) {
-    this.#isKnown = isKnown;
+    this.#isRecentCommand = isKnown;
     this.#windowEntries = windowEntries;
-    this.#group = group;
-    this.#pending = unapplied.filter(mayMatter);
-    this.#foresee();
+    this.#applied = membership;
+    this.#pending = unapplied.filter(mayAffectMembership);
+    this.#recompute();
   }
 
   /** The log goes on with these entries from the first of them on. */
-  logged(append: readonly Entry[]): void {
+  appended(append: readonly Entry[]): void {
     const from = append[0]?.index ?? Number.POSITIVE_INFINITY;
     const kept = this.#pending.filter(({ index }) => index < from);
-    const news = append.filter(mayMatter);
-    if (news.length === 0 && kept.length === this.#pending.length) return;
-    this.#pending = [...kept, ...news];
-    this.#foresee();
+    const relevant = append.filter(mayAffectMembership);
+    if (relevant.length === 0 && kept.length === this.#pending.length) return;
+    this.#pending = [...kept, ...relevant];
+    this.#recompute();
   }
 
-  /** The catalog has applied the log up to `group`. */
-  applied(group: AppliedGroup): void {
-    this.#group = { ...group, level: group.level ?? this.#group.level };
+  /** The catalog has applied the log up to `membership`. */
+  applied(membership: AppliedMembership): void {
+    this.#applied = { ...membership, level: membership.level ?? this.#applied.level };
     if (this.#pending.length === 0) return;
-    this.#pending = this.#pending.filter(({ index }) => index > group.applied);
-    this.#foresee();
+    this.#pending = this.#pending.filter(({ index }) => index > membership.applied);
+    this.#recompute();
   }
 
   /** The members by `roster`, with those that this log has added since in their newer incarnations. */
-  over(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
+  overlay(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
     const added = this.#added.filter(({ life }) => life > roster.applied);
     if (added.length === 0) return roster.members;
     return [...roster.members.filter((member) => added.every(({ id }) => id !== member.id)), ...added];
   }
 
-  #foresee(): void {
+  #recompute(): void {
     this.#added =
-      this.#pending.length === 0 ? [] : foreseenMembers(this.#group, this.#pending, this.#isKnown, this.#windowEntries);
+      this.#pending.length === 0
+        ? []
+        : pendingMembers(this.#applied, this.#pending, this.#isRecentCommand, this.#windowEntries);
   }
 }
 
-function mayMatter({ kind, data }: Entry): boolean {
+function mayAffectMembership({ kind, data }: Entry): boolean {
   return kind === "configuration" || (kind === "command" && mayChangeMembers(data));
 }

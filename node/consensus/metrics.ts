@@ -4,7 +4,7 @@ import type { SnapshotChunk } from "../peers/types.ts";
 import type { Leadership, RaftStatus } from "../raft/types.ts";
 import type { LogSize } from "../storage/types.ts";
 import type { QueueDepth } from "./queue-depth.ts";
-import { countElections, showRaft } from "./raft-metrics.ts";
+import { createElectionMetrics, registerRaftGauges } from "./raft-metrics.ts";
 import type { SnapshotTransfer } from "./snapshot-install.ts";
 
 /** What replication counts. */
@@ -43,11 +43,11 @@ const writeSeconds = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0
 const batchEntries = [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 4096];
 
 /** Registers the metrics of consensus. */
-export function createReplicationMetrics(metrics: Metrics | undefined, shown: ReplicationGauges): ReplicationMetrics {
+export function createReplicationMetrics(metrics: Metrics | undefined, gauges: ReplicationGauges): ReplicationMetrics {
   const meter = meterOf(metrics);
   const { histogram } = meter;
-  showRaft(meter, shown.raft, () => shown.log().entries);
-  showSizes(meter, shown);
+  registerRaftGauges(meter, gauges.raft, () => gauges.log().entries);
+  registerSizeGauges(meter, gauges);
   const syncSeconds = histogram(
     "deposito_log_sync_seconds",
     "How long a write of the log took, its syncs included",
@@ -68,12 +68,12 @@ export function createReplicationMetrics(metrics: Metrics | undefined, shown: Re
     "deposito_snapshots_installed_total",
     "Catalogs from a peer that took the place of this node's while it ran",
   );
-  const counted = countElections(meter);
+  const electionCounters = createElectionMetrics(meter);
   const syncs = new RecentDurations();
   return {
-    leadershipChanged: (change) => counted.leadershipChanged(change),
-    ...countSnapshots(meter),
-    report: () => reportOf(shown, syncs.summary, { ...counted.elections }),
+    leadershipChanged: (change) => electionCounters.leadershipChanged(change),
+    ...createSnapshotMetrics(meter),
+    report: () => reportOf(gauges, syncs.summary, { ...electionCounters.elections }),
     logSynced(durationMs, entries) {
       syncs.add(durationMs);
       syncSeconds.observe(durationMs / 1000);
@@ -88,54 +88,58 @@ export function createReplicationMetrics(metrics: Metrics | undefined, shown: Re
 }
 
 function reportOf(
-  shown: ReplicationGauges,
+  gauges: ReplicationGauges,
   syncs: ConsensusReport["syncs"],
   elections: ConsensusReport["elections"],
 ): ConsensusReport {
-  const { role, commitIndex, progress } = shown.raft();
-  const { entries, sizeBytes } = shown.log();
+  const { role, commitIndex, progress } = gauges.raft();
+  const { entries, sizeBytes } = gauges.log();
   return {
     role,
     commitIndex,
     log: { entries, sizeBytes },
     syncs,
     elections,
-    snapshots: { serving: shown.snapshotsServed(), installing: shown.isInstalling() },
+    snapshots: { serving: gauges.snapshotsServed(), installing: gauges.isInstalling() },
     queues: {
-      proposals: shown.proposals().count,
-      reads: shown.waitingReads(),
-      unwritten: shown.unwritten().count,
-      unapplied: shown.unapplied().count,
+      proposals: gauges.proposals().count,
+      reads: gauges.waitingReads(),
+      unwritten: gauges.unwritten().count,
+      unapplied: gauges.unapplied().count,
     },
-    followers: [...progress].map(([node, each]) => ({ node, ...each })),
+    followers: [...progress].map(([node, follower]) => ({ node, ...follower })),
   };
 }
 
-function showSizes({ show }: Meter, shown: ReplicationGauges): void {
-  show("deposito_log_entries", "Entries that the log on disk holds", () => shown.log().entries);
-  show("deposito_log_bytes", "Their bytes, before LevelDB compresses them", () => shown.log().sizeBytes);
-  show(
+function registerSizeGauges({ gauge }: Meter, gauges: ReplicationGauges): void {
+  gauge("deposito_log_entries", "Entries that the log on disk holds", () => gauges.log().entries);
+  gauge("deposito_log_bytes", "Their bytes, before LevelDB compresses them", () => gauges.log().sizeBytes);
+  gauge(
     "deposito_snapshots_serving",
     "Peers that pull this node's catalog, or did so a minute ago",
-    shown.snapshotsServed,
+    gauges.snapshotsServed,
   );
-  show("deposito_snapshot_installing", "1 while this node gets a catalog from a peer", () =>
-    shown.isInstalling() ? 1 : 0,
+  gauge("deposito_snapshot_installing", "1 while this node gets a catalog from a peer", () =>
+    gauges.isInstalling() ? 1 : 0,
   );
-  show("deposito_proposals_pending", "Changes of this door that wait for their outcome", () => shown.proposals().count);
-  show("deposito_proposals_pending_bytes", "Their bytes", () => shown.proposals().sizeBytes);
-  show(
+  gauge(
+    "deposito_proposals_pending",
+    "Changes of this door that wait for their outcome",
+    () => gauges.proposals().count,
+  );
+  gauge("deposito_proposals_pending_bytes", "Their bytes", () => gauges.proposals().sizeBytes);
+  gauge(
     "deposito_reads_waiting",
     "Reads of this door that wait for a majority; requests that came together count as one",
-    shown.waitingReads,
+    gauges.waitingReads,
   );
-  show("deposito_log_unwritten_entries", "Entries that wait for the log's next write", () => shown.unwritten().count);
-  show("deposito_log_unwritten_bytes", "Their bytes", () => shown.unwritten().sizeBytes);
-  show("deposito_apply_queue_entries", "Committed entries that wait to be applied", () => shown.unapplied().count);
-  show("deposito_apply_queue_bytes", "Their bytes", () => shown.unapplied().sizeBytes);
+  gauge("deposito_log_unwritten_entries", "Entries that wait for the log's next write", () => gauges.unwritten().count);
+  gauge("deposito_log_unwritten_bytes", "Their bytes", () => gauges.unwritten().sizeBytes);
+  gauge("deposito_apply_queue_entries", "Committed entries that wait to be applied", () => gauges.unapplied().count);
+  gauge("deposito_apply_queue_bytes", "Their bytes", () => gauges.unapplied().sizeBytes);
 }
 
-const keptCount = 64;
+const windowSize = 64;
 
 /** How long the last few of something took. */
 export class RecentDurations {
@@ -145,7 +149,7 @@ export class RecentDurations {
 
   add(durationMs: number): void {
     this.#durationsMs[this.#next] = durationMs;
-    this.#next = (this.#next + 1) % keptCount;
+    this.#next = (this.#next + 1) % windowSize;
     this.#summary = undefined;
   }
 
@@ -172,7 +176,7 @@ function hundredths(value: number): number {
 const transferSeconds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000];
 
 /** Counts the catalogs that travel between nodes. */
-export function countSnapshots({ counter, histogram }: Meter) {
+export function createSnapshotMetrics({ counter, histogram }: Meter) {
   const sent = counter("deposito_snapshots_sent_total", "Catalogs whose last chunk was handed to a peer");
   const sentBytes = counter("deposito_snapshot_sent_bytes_total", "Keys and values of catalogs handed to peers");
   const received = counter(

@@ -11,11 +11,11 @@ import { readStartState } from "./start-state.ts";
 export async function openReplicatedCatalog(options: ReplicatedCatalogOptions): Promise<ReplicatedCatalog> {
   readLevel(options.stores.catalog); // before anything is decided by rules that this build does not know
   const state = await readStartState(options.stores.catalog, options.stores.log);
-  const { self: id, settings, clock, chance, tuning, witness } = options;
+  const { self: id, settings, clock, random, tuning, observer } = options;
   // In seconds, because a hard-state slot has little room for more digits.
   const termFloor = term(Math.max(0, Math.floor(clock.wallMs() / 1000)));
-  const from: RaftOptions = { id, ...state, ...settings, ...tuning.core, termFloor, random: chance.random };
-  const core = new Raft(from);
-  const watched = witness?.watch(core, from, readMeta(options.stores.catalog)) ?? core;
+  const raftOptions: RaftOptions = { id, ...state, ...settings, ...tuning.core, termFloor, random: random.random };
+  const core = new Raft(raftOptions);
+  const watched = observer?.watch(core, raftOptions, readMeta(options.stores.catalog)) ?? core;
   return new ReplicatedCatalog(options, watched, state.entries);
 }

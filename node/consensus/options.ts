@@ -1,4 +1,4 @@
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
@@ -11,10 +11,10 @@ import type { ConsensusCore, RaftOptions } from "../raft/types.ts";
 import type { CatalogStore, OpenedStores } from "../storage/types.ts";
 import type { AppliedBatch, Applier } from "./applier.ts";
 import type { ApplyLimits } from "./apply-queue.ts";
-import type { Successor } from "./catalog-fetch.ts";
+import type { CatalogReplacement } from "./catalog-fetch.ts";
 import { checkpointEntries } from "./checkpoints.ts";
 import type { RetentionLimits } from "./log-retention.ts";
-import type { OwnStart } from "./own-start.ts";
+import type { StartCounter } from "./own-start.ts";
 import { type ChunkLimits, defaultChunkLimits } from "./snapshot-source.ts";
 import type { Gossip } from "./types.ts";
 
@@ -24,8 +24,8 @@ export interface ReplicatedCatalogOptions {
   readonly incarnation: Incarnation;
   /** How often this node was started: makes read positions unique. */
   readonly boots: number;
-  readonly ownStart: OwnStart;
-  readonly stores: Pick<OpenedStores, "log" | "installCatalog" | "giveUpCatalog" | "room"> & {
+  readonly startCounter: StartCounter;
+  readonly stores: Pick<OpenedStores, "log" | "installCatalog" | "discardCatalog" | "space"> & {
     readonly catalog: CatalogStore;
   };
   readonly send: (to: NodeId, frame: PeerFrame) => void;
@@ -33,29 +33,29 @@ export interface ReplicatedCatalogOptions {
   readonly queuedBytes: (to: NodeId) => number;
   readonly peers: Pick<PeerClient, "snapshotChunk">;
   /** A node's last status. */
-  readonly heard: Gossip["of"];
+  readonly gossipOf: Gossip["of"];
   /** Whether this node finds that one without a catalog too. */
-  readonly isAsConfigured: (node: NodeId) => boolean;
+  readonly isAtConfiguredAddress: (node: NodeId) => boolean;
   /** Why the other nodes refuse this one, where they do. */
   readonly refusal: () => string | undefined;
   readonly settings: RaftSettings;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly random: RandomSource;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
   readonly tuning: ReplicationTuning;
   /** Undefined in production. */
-  readonly witness?: ReplicationWitness | undefined;
+  readonly observer?: ReplicationObserver | undefined;
   /** Whether the catalog has just taken the place of another one. */
-  readonly hasReplaced: boolean;
+  readonly wasCatalogReplaced: boolean;
   /** The node must end, and begin anew on this. */
-  readonly onFetched: (successor: Successor) => void;
+  readonly onFetched: (replacement: CatalogReplacement) => void;
   /** A bug or a storage failure: the process must end. `catalog-damaged` asks for a new catalog from the peers. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Lets the simulator check consensus and catalog after every step. */
-export interface ReplicationWitness {
+export interface ReplicationObserver {
   /** Wraps `core`, which starts `from` there over this catalog. The wrapper must pass every call on. */
   watch(core: ConsensusCore, from: RaftOptions, catalog: CatalogMeta): ConsensusCore;
   /** The catalog shows these entries. */
@@ -63,7 +63,7 @@ export interface ReplicationWitness {
   /** The catalog was replaced by a peer's; `watch` is called next. */
   installed(): void;
   /** A node without a usable catalog got one from a peer; `watch` is called next. */
-  began(): void;
+  firstCatalogInstalled(): void;
 }
 
 /** Intervals, time limits and bounds of replication. */
@@ -78,7 +78,7 @@ export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
   /** A client's request waits no longer than this for a majority. */
   readonly quorumTimeoutMs: number;
   /** Proposals of so many bytes do not wait until the former ones are committed. */
-  readonly fullRoundBytes: number;
+  readonly maxProposalBatchBytes: number;
   /** Bounds of the consensus core. */
   readonly core: Pick<RaftOptions, "maxAppendBytes" | "maxInflightAppends" | "maxUncommittedBytes" | "maxCachedBytes">;
 }
@@ -86,15 +86,15 @@ export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
 export const defaultTuning: ReplicationTuning = {
   syncEveryEntries: 8192,
   keepEntries: 8192,
-  heldBytes: 1 << 30,
-  heldPerCatalog: 4,
-  keptPerCatalog: 0.25,
+  activePeerBytes: 1 << 30,
+  activePeerCatalogRatio: 4,
+  awayPeerCatalogRatio: 0.25,
   maxUnappliedEntries: 65_536,
   maxUnappliedBytes: 32 << 20,
   checkpointEntries,
   commandWindowEntries,
   snapshots: defaultChunkLimits,
   quorumTimeoutMs: 5000,
-  fullRoundBytes: 1 << 20,
+  maxProposalBatchBytes: 1 << 20,
   core: { maxAppendBytes: 64 << 10, maxInflightAppends: 16, maxUncommittedBytes: 64 << 20, maxCachedBytes: 16 << 20 },
 };

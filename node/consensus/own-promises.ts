@@ -1,5 +1,5 @@
 import type { Incarnation } from "../base/ids.ts";
-import type { Promises } from "../peers/status.ts";
+import type { AckCounter } from "../peers/status.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
 /**
@@ -13,7 +13,7 @@ import type { DataDirectory } from "../storage/types.ts";
  * After a start the node reports its number to a peer only after it has received the peer's. So the first number that it
  * receives is of former starts, and an older copy does not make its peers forget.
  */
-export class OwnPromises {
+export class AckWatermark {
   readonly #incarnation: Incarnation;
   readonly #directory: Pick<DataDirectory, "hardStateWrites">;
 
@@ -23,13 +23,13 @@ export class OwnPromises {
   }
 
   /** As they are on disk now. */
-  get made(): Promises {
+  get current(): AckCounter {
     return { incarnation: this.#incarnation, writes: this.#directory.hardStateWrites.now };
   }
 
   /** Whether a peer remembers more writes than were found on this disk. */
-  areMoreIn(heardFirst: Promises | undefined): boolean {
+  isBehind(rememberedByPeer: AckCounter | undefined): boolean {
     const { found } = this.#directory.hardStateWrites;
-    return heardFirst?.incarnation === this.#incarnation && heardFirst.writes > found;
+    return rememberedByPeer?.incarnation === this.#incarnation && rememberedByPeer.writes > found;
   }
 }

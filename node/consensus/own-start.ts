@@ -1,7 +1,7 @@
 import { DepositoError } from "../base/errors.ts";
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import { readLastReport } from "../catalog/tables.ts";
-import type { HeardReport } from "../peers/status.ts";
+import type { AcceptedReport } from "../peers/status.ts";
 import type { Replication } from "./types.ts";
 
 /** Positions of one start: far more than there can be. */
@@ -13,68 +13,68 @@ const positionsPerStart = 2 ** 30;
  * restored snapshot, is recognised by a number that the group knows already; it lacks votes and replicas that others
  * rely on.
  */
-export class OwnStart {
-  readonly #number: number;
-  readonly #count: () => Promise<void>;
-  #counted: Promise<void> | undefined;
-  #reports = 0;
+export class StartCounter {
+  readonly #startNumber: number;
+  readonly #persistIncrement: () => Promise<void>;
+  #persisted: Promise<void> | undefined;
+  #reportCount = 0;
 
-  /** `count` makes the next start's higher number durable. */
-  constructor(number: number, count: () => Promise<void>) {
-    this.#number = number;
-    this.#count = count;
+  /** `persistIncrement` makes the next start's higher number durable. */
+  constructor(startNumber: number, persistIncrement: () => Promise<void>) {
+    this.#startNumber = startNumber;
+    this.#persistIncrement = persistIncrement;
   }
 
   /** The position of this node's next report. @throws {DepositoError} `storage-failed` */
   async nextPosition(): Promise<number> {
-    this.#counted ??= this.#count();
-    await this.#counted;
-    return this.#number * positionsPerStart + this.#reports++;
+    this.#persisted ??= this.#persistIncrement();
+    await this.#persisted;
+    return this.#startNumber * positionsPerStart + this.#reportCount++;
   }
 
   /**
    * Whether the group's last report of this membership came from a later start, or from another start with the same
    * number.
    */
-  isOlderThan(last: HeardReport | undefined, life: LogIndex): boolean {
+  isOlderThan(last: AcceptedReport | undefined, life: LogIndex): boolean {
     if (last?.life !== life) return false;
-    const heard = Math.floor(last.position / positionsPerStart);
-    return heard > this.#number || (heard === this.#number && this.#reports === 0);
+    const reportedStart = Math.floor(last.position / positionsPerStart);
+    return reportedStart > this.#startNumber || (reportedStart === this.#startNumber && this.#reportCount === 0);
   }
 }
 
 /** The last accepted report of each node, as far as this node has applied. */
 export class LastReports {
-  readonly #group: Pick<Replication, "catalog" | "applied">;
+  readonly #replication: Pick<Replication, "catalog" | "applied">;
   /** Kept for the time without a catalog: without the last report an older copy of a data directory could vote. */
-  readonly #known = new Map<NodeId, { readonly applied: LogIndex; readonly report: HeardReport | undefined }>();
+  readonly #cache = new Map<NodeId, { readonly applied: LogIndex; readonly report: AcceptedReport | undefined }>();
 
-  constructor(group: Pick<Replication, "catalog" | "applied">) {
-    this.#group = group;
+  constructor(replication: Pick<Replication, "catalog" | "applied">) {
+    this.#replication = replication;
   }
 
-  of(node: NodeId): HeardReport | undefined {
+  of(node: NodeId): AcceptedReport | undefined {
     try {
-      const { catalog, applied } = this.#group;
-      if (this.#known.get(node)?.applied !== applied) {
+      const { catalog, applied } = this.#replication;
+      if (this.#cache.get(node)?.applied !== applied) {
         const last = readLastReport(catalog, node);
-        this.#known.set(node, { applied, report: last && { life: last.life, position: last.position, applied } });
+        this.#cache.set(node, { applied, report: last && { life: last.life, position: last.position, applied } });
       }
     } catch (error) {
       // It was found damaged, or is closed already.
       if (!(error instanceof DepositoError)) throw error;
     }
-    return this.#known.get(node)?.report;
+    return this.#cache.get(node)?.report;
   }
 }
 
 /** Whether a peer that has applied as much does not know the last report that the group accepted from this node. */
-export function isForgotten(heard: HeardReport | undefined, last: HeardReport | undefined): boolean {
-  if (heard?.applied === undefined || last?.applied === undefined || heard.life !== last.life) return false;
-  return heard.applied >= last.applied && heard.position < last.position;
+export function peerLostReport(peerReport: AcceptedReport | undefined, last: AcceptedReport | undefined): boolean {
+  if (peerReport?.applied === undefined || last?.applied === undefined || peerReport.life !== last.life) return false;
+  return peerReport.applied >= last.applied && peerReport.position < last.position;
 }
 
-export function olderCopyError(node: NodeId): DepositoError {
+export function staleDirectoryError(node: NodeId): DepositoError {
   return new DepositoError(
     "data-directory-foreign",
     `the data directory of node ${node} is an older copy: the group has heard of more than it knows of. Put the newest directory back; ` +

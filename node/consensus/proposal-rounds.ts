@@ -1,5 +1,5 @@
 import type { Clock } from "../base/clock.ts";
-import { Gathering } from "../base/gathering.ts";
+import { Coalescer } from "../base/gathering.ts";
 import type { LogIndex, NodeId } from "../base/ids.ts";
 
 /** Has the core append the commands of these nodes; returns the last entry's index, or undefined when they were refused. */
@@ -16,28 +16,28 @@ type Append = (commands: readonly Uint8Array[], proposers: readonly NodeId[]) =>
  * some turns of the event loop. A single command on an idle leader does not wait.
  *
  * Followers may be far away. When this node's own disk has the round and a majority has not, the next one begins after
- * `patienceMs`, so that several rounds are under way at once.
+ * `pipelineDelayMs`, so that several rounds are under way at once.
  */
-export class ProposalRounds {
+export class ProposalBatcher {
   readonly #clock: Clock;
-  readonly #gathering: Gathering;
-  readonly #fullBytes: number;
+  readonly #coalescer: Coalescer;
+  readonly #maxBatchBytes: number;
   readonly #append: Append;
-  #gathered: Uint8Array[] = [];
+  #queued: Uint8Array[] = [];
   #proposers: NodeId[] = [];
-  #gatheredBytes = 0;
-  #isBeginDue = false;
+  #queuedBytes = 0;
+  #isFlushScheduled = false;
   /** The last entry of the newest round while that is under way. */
-  #underWay: LogIndex | undefined;
+  #inFlightIndex: LogIndex | undefined;
   /** When this node's disk had that round. */
   #syncedMs: number | undefined;
-  #cancelPatience: (() => void) | undefined;
+  #cancelPipelineTimer: (() => void) | undefined;
 
-  /** Commands of `fullBytes` begin a round of their own at once. */
-  constructor(clock: Clock, fullBytes: number, append: Append) {
+  /** Commands of `maxBatchBytes` begin a round of their own at once. */
+  constructor(clock: Clock, maxBatchBytes: number, append: Append) {
     this.#clock = clock;
-    this.#gathering = new Gathering(clock);
-    this.#fullBytes = fullBytes;
+    this.#coalescer = new Coalescer(clock);
+    this.#maxBatchBytes = maxBatchBytes;
     this.#append = append;
   }
 
@@ -45,66 +45,66 @@ export class ProposalRounds {
   add(commands: readonly Uint8Array[], proposer: NodeId): void {
     if (!this.#proposers.includes(proposer)) this.#proposers.push(proposer);
     for (const command of commands) {
-      this.#gathered.push(command);
-      this.#gatheredBytes += command.byteLength;
+      this.#queued.push(command);
+      this.#queuedBytes += command.byteLength;
     }
-    if (this.#gatheredBytes >= this.#fullBytes) this.#begin();
-    else if (this.#underWay === undefined) this.#beginSoon();
-    else this.#limitWait();
+    if (this.#queuedBytes >= this.#maxBatchBytes) this.#flush();
+    else if (this.#inFlightIndex === undefined) this.#scheduleFlush();
+    else this.#armPipelineTimer();
   }
 
   /** This node's disk has everything up to `index`. */
   synced(index: LogIndex): void {
-    if (this.#underWay === undefined || index < this.#underWay) return;
+    if (this.#inFlightIndex === undefined || index < this.#inFlightIndex) return;
     this.#syncedMs ??= this.#clock.monotonicMs();
-    this.#limitWait();
+    this.#armPipelineTimer();
   }
 
   /** A majority has everything up to `index`. */
   committed(index: LogIndex): void {
-    if (this.#underWay !== undefined && index >= this.#underWay) this.over();
+    if (this.#inFlightIndex !== undefined && index >= this.#inFlightIndex) this.finishBatch();
   }
 
   /** The round is over: it is committed, or this node does not lead any more. */
-  over(): void {
-    this.#forgetRound();
-    if (this.#gathered.length > 0) this.#beginSoon();
+  finishBatch(): void {
+    this.#clearInFlight();
+    if (this.#queued.length > 0) this.#scheduleFlush();
   }
 
   /** Sets a timer only when commands wait: a lone write needs none. */
-  #limitWait(): void {
-    if (this.#syncedMs === undefined || this.#gathered.length === 0 || this.#cancelPatience !== undefined) return;
-    const leftMs = this.#syncedMs + patienceMs - this.#clock.monotonicMs();
-    if (leftMs <= 0) this.over();
-    else this.#cancelPatience = this.#clock.after(leftMs, () => this.over());
+  #armPipelineTimer(): void {
+    if (this.#syncedMs === undefined || this.#queued.length === 0 || this.#cancelPipelineTimer !== undefined) return;
+    const remainingMs = this.#syncedMs + pipelineDelayMs - this.#clock.monotonicMs();
+    if (remainingMs <= 0) this.finishBatch();
+    else this.#cancelPipelineTimer = this.#clock.after(remainingMs, () => this.finishBatch());
   }
 
-  #forgetRound(): void {
-    this.#cancelPatience?.();
-    this.#cancelPatience = undefined;
+  #clearInFlight(): void {
+    this.#cancelPipelineTimer?.();
+    this.#cancelPipelineTimer = undefined;
     this.#syncedMs = undefined;
-    this.#underWay = undefined;
+    this.#inFlightIndex = undefined;
   }
 
-  #beginSoon(): void {
-    if (this.#isBeginDue) return;
-    this.#isBeginDue = true;
-    this.#gathering.after(() => {
-      this.#isBeginDue = false;
-      if (this.#underWay === undefined && this.#gathered.length > 0) this.#begin();
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    this.#coalescer.schedule(() => {
+      this.#isFlushScheduled = false;
+      if (this.#inFlightIndex === undefined && this.#queued.length > 0) this.#flush();
     });
   }
 
-  #begin(): void {
-    const commands = this.#gathered;
+  #flush(): void {
+    const commands = this.#queued;
     const proposers = this.#proposers;
-    this.#gathering.took(commands.length);
-    this.#gathered = [];
+    this.#coalescer.recordBatchSize(commands.length);
+    this.#queued = [];
     this.#proposers = [];
-    this.#gatheredBytes = 0;
-    this.#forgetRound();
-    this.#underWay = this.#append(commands, proposers);
+    this.#queuedBytes = 0;
+    this.#clearInFlight();
+    this.#inFlightIndex = this.#append(commands, proposers);
   }
 }
 
-const patienceMs = 5;
+const pipelineDelayMs = 5;

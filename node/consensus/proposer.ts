@@ -1,15 +1,15 @@
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type CommandId, type LogIndex, newCommandId } from "../base/ids.ts";
 import { encodeProposal, reencodeProposal } from "../catalog/codec.ts";
 import type { Command, Outcome } from "../catalog/types.ts";
 import type { QueueDepth } from "./queue-depth.ts";
-import type { Order, Settled } from "./types.ts";
+import type { ProposalRequest, ProposalResult } from "./types.ts";
 
 export interface ProposerOptions {
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly random: RandomSource;
   readonly timeoutMs: number;
   /** Beyond this many bytes of unanswered proposals, no more are taken. */
   readonly maxPendingBytes: number;
@@ -22,8 +22,8 @@ export interface ProposerOptions {
 
 /** A request that waits for an outcome. */
 interface Waiter {
-  readonly hasLeft: (() => boolean) | undefined;
-  readonly settle: (result: Settled) => void;
+  readonly isAborted: (() => boolean) | undefined;
+  readonly settle: (result: ProposalResult) => void;
 }
 
 interface Pending {
@@ -37,7 +37,7 @@ interface Pending {
   bytes: Uint8Array;
   /** When it is submitted again, and the wait after that. */
   dueMs: number;
-  waitMs: number;
+  backoffMs: number;
   /** The bytes of all that was submitted up to its last copy. */
   throughBytes: number;
 }
@@ -63,7 +63,7 @@ export class Proposer {
   readonly #pending = new Map<CommandId, Pending>();
   #pendingBytes = 0;
   #submittedBytes = 0;
-  #gathered: Pending[] = [];
+  #unsent: Pending[] = [];
   #cancelResubmit: (() => void) | undefined;
   #cancelDeadline: (() => void) | undefined;
   #stopped = false;
@@ -83,29 +83,29 @@ export class Proposer {
    * @throws {DepositoError} `no-quorum` when this node is stopping; `too-many-requests` when too much waits already;
    *   `invalid-request` when the command is beyond the limits of the codec. It never happens then.
    */
-  propose(order: Order, settle: Waiter["settle"]): void {
+  propose(proposal: ProposalRequest, settle: Waiter["settle"]): void {
     const { clock, timeoutMs, applied, maxPendingBytes } = this.#options;
     if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; ask another node");
     if (this.#pendingBytes >= maxPendingBytes)
       throw new DepositoError("too-many-requests", `${this.#pending.size} changes wait for a majority already`);
-    const given = order.asker?.id;
-    const id = given ?? newCommandId(this.#options.chance);
-    const waiter = { hasLeft: order.asker?.hasLeft, settle };
-    const same = this.#pending.get(id);
-    if (same !== undefined) return void same.waiters.push(waiter);
+    const givenId = proposal.requester?.id;
+    const id = givenId ?? newCommandId(this.#options.random);
+    const waiter = { isAborted: proposal.requester?.isAborted, settle };
+    const existing = this.#pending.get(id);
+    if (existing !== undefined) return void existing.waiters.push(waiter);
     const nowMs = clock.monotonicMs();
     const pending: Pending = {
-      command: order,
+      command: proposal,
       id,
-      bytes: encodeProposal({ id, basis: applied(), command: order }),
-      hasGivenId: given !== undefined,
+      bytes: encodeProposal({ id, basis: applied(), command: proposal }),
+      hasGivenId: givenId !== undefined,
       waiters: [waiter],
       deadlineMs: nowMs + timeoutMs,
       dueMs: nowMs + resubmitMs,
-      waitMs: resubmitMs,
+      backoffMs: resubmitMs,
       throughBytes: 0,
     };
-    this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#giveUpDue());
+    this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#rejectExpired());
     this.#track(pending);
   }
 
@@ -116,7 +116,7 @@ export class Proposer {
     this.#remove(pending);
     if (outcome.type === "refused" && outcome.code === "expired") {
       // This node applies every entry in order and would have seen an earlier copy, so the command never happened.
-      if (!pending.hasGivenId) pending.id = newCommandId(this.#options.chance);
+      if (!pending.hasGivenId) pending.id = newCommandId(this.#options.random);
       pending.bytes = reencodeProposal({ id: pending.id, basis: this.#options.applied(), command: pending.command });
       this.#track(pending);
     } else {
@@ -126,8 +126,8 @@ export class Proposer {
 
   /** A leader has become known: everything unanswered goes to it at once. */
   resubmit(): void {
-    const all = this.#wanted([...this.#pending.values()]);
-    for (const pending of all) this.#wait(pending, resubmitMs);
+    const all = this.#dropAborted([...this.#pending.values()]);
+    for (const pending of all) this.#setBackoff(pending, resubmitMs);
     this.#send(all);
   }
 
@@ -136,14 +136,14 @@ export class Proposer {
     this.#stopped = true;
     this.#cancelResubmit?.();
     this.#cancelDeadline?.();
-    for (const pending of this.#pending.values()) this.#giveUp(pending, "this node is stopping");
+    for (const pending of this.#pending.values()) this.#reject(pending, "this node is stopping");
   }
 
   #track(pending: Pending): void {
     const { bytes } = pending;
     this.#pending.set(pending.id, pending);
     this.#pendingBytes += bytes.length + overheadBytes;
-    this.#gather(pending);
+    this.#enqueue(pending);
     this.#cancelResubmit ??= this.#options.clock.after(resubmitMs, () => this.#resubmitDue());
   }
 
@@ -152,22 +152,22 @@ export class Proposer {
     this.#pendingBytes -= bytes.length + overheadBytes;
   }
 
-  #gather(pending: Pending): void {
-    this.#gathered.push(pending);
-    if (this.#gathered.length > 1) return;
-    this.#options.clock.soon(() => {
+  #enqueue(pending: Pending): void {
+    this.#unsent.push(pending);
+    if (this.#unsent.length > 1) return;
+    this.#options.clock.defer(() => {
       // After a pause, the process learns only in this turn of the event loop that clients have left.
-      const proposals = this.#wanted(this.#gathered);
-      this.#gathered = [];
+      const proposals = this.#dropAborted(this.#unsent);
+      this.#unsent = [];
       if (!this.#stopped) this.#send(proposals);
     });
   }
 
   /** Gives up the proposals that no request waits for any more, and returns the others. */
-  #wanted(proposals: readonly Pending[]): readonly Pending[] {
+  #dropAborted(proposals: readonly Pending[]): readonly Pending[] {
     return proposals.filter((pending) => {
       if (this.#pending.get(pending.id) !== pending) return false; // settled since it was gathered
-      if (pending.waiters.some(({ hasLeft }) => hasLeft?.() !== true)) return true;
+      if (pending.waiters.some(({ isAborted }) => isAborted?.() !== true)) return true;
       this.#remove(pending);
       settle(pending, new DepositoError("upload-aborted", "the client went away"));
       return false;
@@ -180,19 +180,19 @@ export class Proposer {
     if (this.#pending.size === 0) return;
     const nowMs = clock.monotonicMs();
     const all = [...this.#pending.values()];
-    const leftBytes = this.#submittedBytes - queuedBytes();
+    const sentBytes = this.#submittedBytes - queuedBytes();
     // What has not left is not lost, so its wait begins at the next look at the earliest.
     for (const pending of all)
-      if (pending.throughBytes > leftBytes) pending.dueMs = nowMs + resubmitMs + pending.waitMs;
-    const due = this.#wanted(all.filter(({ dueMs }) => dueMs <= nowMs));
-    for (const pending of due) this.#wait(pending, 2 * pending.waitMs);
+      if (pending.throughBytes > sentBytes) pending.dueMs = nowMs + resubmitMs + pending.backoffMs;
+    const due = this.#dropAborted(all.filter(({ dueMs }) => dueMs <= nowMs));
+    for (const pending of due) this.#setBackoff(pending, 2 * pending.backoffMs);
     this.#send(due);
     this.#cancelResubmit = clock.after(resubmitMs, () => this.#resubmitDue());
   }
 
-  #wait(pending: Pending, waitMs: number): void {
-    pending.waitMs = waitMs;
-    pending.dueMs = this.#options.clock.monotonicMs() + waitMs;
+  #setBackoff(pending: Pending, backoffMs: number): void {
+    pending.backoffMs = backoffMs;
+    pending.dueMs = this.#options.clock.monotonicMs() + backoffMs;
   }
 
   /** Sends many at a time, but not more bytes than fit into one frame. */
@@ -215,28 +215,32 @@ export class Proposer {
   }
 
   /** One timer for all proposals, set for the next one that is due. */
-  #giveUpDue(): void {
+  #rejectExpired(): void {
     const { clock } = this.#options;
     this.#cancelDeadline = undefined;
     const nowMs = clock.monotonicMs();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const pending of this.#pending.values()) {
-      if (pending.deadlineMs <= nowMs) this.#giveUp(pending);
+      if (pending.deadlineMs <= nowMs) this.#reject(pending);
       else nextMs = Math.min(nextMs, pending.deadlineMs);
     }
-    if (nextMs < Number.POSITIVE_INFINITY) this.#cancelDeadline = clock.after(nextMs - nowMs, () => this.#giveUpDue());
+    if (nextMs < Number.POSITIVE_INFINITY)
+      this.#cancelDeadline = clock.after(nextMs - nowMs, () => this.#rejectExpired());
   }
 
-  #giveUp(pending: Pending, why = `no majority of voters answered within ${this.#options.timeoutMs} ms`): void {
+  #reject(pending: Pending, reason = `no majority of voters answered within ${this.#options.timeoutMs} ms`): void {
     this.#remove(pending);
-    settle(pending, unanswered(why));
+    settle(pending, unknownOutcomeError(reason));
   }
 }
 
-function settle({ waiters }: Pending, result: Settled): void {
+function settle({ waiters }: Pending, result: ProposalResult): void {
   for (const waiter of waiters.splice(0)) waiter.settle(result);
 }
 
-function unanswered(why: string): DepositoError {
-  return new DepositoError("no-quorum", `${why}; it may have happened or not: ask again, a repeated request is safe`);
+function unknownOutcomeError(reason: string): DepositoError {
+  return new DepositoError(
+    "no-quorum",
+    `${reason}; it may have happened or not: ask again, a repeated request is safe`,
+  );
 }

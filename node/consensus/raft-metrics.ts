@@ -14,26 +14,30 @@ export function lagOf(
 }
 
 /** Shows the core's state and, on the leader, the state of its followers. */
-export function showRaft({ show, showEach }: Meter, raft: () => RaftStatus, logEntries: () => number): void {
-  show("deposito_raft_term", "The current term", () => raft().term);
-  show("deposito_raft_commit_index", "The last committed log index known here", () => raft().commitIndex);
-  show("deposito_raft_applied_index", "The last log index applied here", () => raft().applied);
-  show("deposito_raft_last_index", "The last log index held here", () => raft().last.index);
-  show("deposito_raft_is_leader", "1 while this node leads", () => (raft().role === "leader" ? 1 : 0));
-  show("deposito_raft_lost_promises", "1 while this node cannot lead because its log lost entries", () =>
-    raft().lostPromises ? 1 : 0,
+export function registerRaftGauges(
+  { gauge, labeledGauge }: Meter,
+  raft: () => RaftStatus,
+  logEntries: () => number,
+): void {
+  gauge("deposito_raft_term", "The current term", () => raft().term);
+  gauge("deposito_raft_commit_index", "The last committed log index known here", () => raft().commitIndex);
+  gauge("deposito_raft_applied_index", "The last log index applied here", () => raft().applied);
+  gauge("deposito_raft_last_index", "The last log index held here", () => raft().last.index);
+  gauge("deposito_raft_is_leader", "1 while this node leads", () => (raft().role === "leader" ? 1 : 0));
+  gauge("deposito_raft_lost_promises", "1 while this node cannot lead because its log lost entries", () =>
+    raft().lostAcks ? 1 : 0,
   );
-  showEach("deposito_raft_role", "1 for the role this node has, 0 for the others", ["role"], () =>
+  labeledGauge("deposito_raft_role", "1 for the role this node has, 0 for the others", ["role"], () =>
     roles.map((role) => [{ role }, role === raft().role ? 1 : 0]),
   );
   // Nothing is shown on a node that does not lead: it knows nothing of them.
-  showEach(
+  labeledGauge(
     "deposito_raft_peer_match_index",
     "The last log index that the follower is known to hold; on the leader only",
     ["peer"],
     () => Array.from(raft().progress, ([peer, { matchIndex }]) => [{ peer }, matchIndex]),
   );
-  showEach(
+  labeledGauge(
     "deposito_raft_peer_lag_entries",
     "Entries of the leader's log that the follower is not known to hold; on the leader only",
     ["peer"],
@@ -42,7 +46,7 @@ export function showRaft({ show, showEach }: Meter, raft: () => RaftStatus, logE
       return Array.from(raft().progress, ([peer, progress]) => [{ peer }, lagOf(progress, leader)]);
     },
   );
-  showEach(
+  labeledGauge(
     "deposito_raft_peer_state",
     "1 for how the leader replicates to the follower, 0 for the other ways; on the leader only",
     ["peer", "state"],
@@ -54,20 +58,20 @@ export function showRaft({ show, showEach }: Meter, raft: () => RaftStatus, logE
 }
 
 /** Counts elections by the changes of leadership. */
-export function countElections({ counter }: Meter) {
+export function createElectionMetrics({ counter }: Meter) {
   const started = counter("deposito_raft_elections_started_total", "Elections in which this node stood");
   const won = counter("deposito_raft_elections_won_total", "Elections that this node won");
   const changes = counter("deposito_raft_leader_changes_total", "How often this node learned of another leader");
   const elections = { started: 0, won: 0 };
-  let stoodInTerm = 0;
+  let campaignedInTerm = 0;
   let wonInTerm = 0;
   let lastLeader: NodeId | undefined;
   return {
     elections,
     leadershipChanged({ role, term, leader }: Leadership): void {
       // An election that is won within one step never shows the role of a candidate.
-      if ((role === "candidate" || role === "leader") && term !== stoodInTerm) {
-        stoodInTerm = term;
+      if ((role === "candidate" || role === "leader") && term !== campaignedInTerm) {
+        campaignedInTerm = term;
         elections.started += 1;
         started.inc();
       }

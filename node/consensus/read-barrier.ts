@@ -17,7 +17,7 @@ export interface ReadBarrierOptions {
   /** The first position of this process; grows with every start of the node, so no position is used twice. */
   readonly firstPosition: number;
   /** Starts a read in the core. */
-  readonly ask: (position: number) => void;
+  readonly requestReadIndex: (position: number) => void;
   readonly applied: () => LogIndex;
 }
 
@@ -39,11 +39,11 @@ export class ReadBarrier {
   #nextPosition: number;
   /** All waiting reads, the oldest first. */
   readonly #readers = new Set<Reader>();
-  #gathering: Reader[] = [];
+  #queued: Reader[] = [];
   /** The question under way. */
-  #asked: { readonly position: number; readonly readers: readonly Reader[] } | undefined;
+  #inFlight: { readonly position: number; readonly readers: readonly Reader[] } | undefined;
   #confirmed: { readonly readIndex: LogIndex; readonly readers: readonly Reader[] }[] = [];
-  #isAskDue = false;
+  #isSendScheduled = false;
   #cancelRetry: (() => void) | undefined;
   #cancelDeadline: (() => void) | undefined;
   #stopped = false;
@@ -61,7 +61,7 @@ export class ReadBarrier {
   /** @throws {DepositoError} `no-quorum` after the timeout, `too-many-requests` when too many wait already. */
   barrier(): Promise<void> {
     const { clock, timeoutMs, maxWaiting } = this.#options;
-    if (this.#stopped) return Promise.reject(stopping());
+    if (this.#stopped) return Promise.reject(stoppingError());
     if (this.waiting >= maxWaiting)
       return Promise.reject(
         new DepositoError("too-many-requests", `${this.waiting} readers of this node wait for a majority already`),
@@ -69,26 +69,26 @@ export class ReadBarrier {
     return new Promise((resolve, reject) => {
       const reader = { deadlineMs: clock.monotonicMs() + timeoutMs, resolve, reject };
       this.#readers.add(reader);
-      this.#gathering.push(reader);
-      this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#refuseDue());
-      this.#askSoon();
+      this.#queued.push(reader);
+      this.#cancelDeadline ??= clock.after(timeoutMs, () => this.#rejectExpired());
+      this.#scheduleSend();
     });
   }
 
   confirmed(reads: Effects["confirmedReads"]): void {
     for (const { position, readIndex } of reads) {
-      const readers = this.#answered(position);
+      const readers = this.#takeInFlight(position);
       if (readers !== undefined) this.#confirmed.push({ readIndex, readers });
     }
-    this.appliedMoved();
-    this.#askSoon();
+    this.appliedAdvanced();
+    this.#scheduleSend();
   }
 
   refused(positions: readonly number[]): void {
     for (const position of positions) {
-      const readers = this.#answered(position);
+      const readers = this.#takeInFlight(position);
       if (readers === undefined) continue;
-      this.#gathering = [...readers, ...this.#gathering];
+      this.#queued = [...readers, ...this.#queued];
       this.#cancelRetry ??= this.#options.clock.after(retryMs, () => this.retry());
     }
   }
@@ -98,18 +98,18 @@ export class ReadBarrier {
     if (this.#cancelRetry === undefined) return;
     this.#cancelRetry();
     this.#cancelRetry = undefined;
-    this.#ask();
+    this.#send();
   }
 
-  appliedMoved(): void {
+  appliedAdvanced(): void {
     if (this.#confirmed.length === 0) return;
     const applied = this.#options.applied();
     const confirmed = this.#confirmed;
     this.#confirmed = confirmed.filter(({ readIndex }) => readIndex > applied);
-    for (const { readIndex, readers } of confirmed) if (readIndex <= applied) this.#admit(readers);
+    for (const { readIndex, readers } of confirmed) if (readIndex <= applied) this.#resolveReaders(readers);
   }
 
-  #admit(readers: readonly Reader[]): void {
+  #resolveReaders(readers: readonly Reader[]): void {
     for (const reader of readers) if (this.#readers.delete(reader)) reader.resolve();
   }
 
@@ -118,64 +118,64 @@ export class ReadBarrier {
     this.#stopped = true;
     this.#cancelRetry?.();
     this.#cancelDeadline?.();
-    for (const { reject } of this.#readers) reject(stopping());
+    for (const { reject } of this.#readers) reject(stoppingError());
     this.#readers.clear();
   }
 
   /** Asks at the end of this turn of the event loop, for all reads that came in it. */
-  #askSoon(): void {
-    if (this.#isAskDue || this.#gathering.length === 0) return;
-    this.#isAskDue = true;
-    this.#options.clock.soon(() => {
-      this.#isAskDue = false;
-      this.#ask();
+  #scheduleSend(): void {
+    if (this.#isSendScheduled || this.#queued.length === 0) return;
+    this.#isSendScheduled = true;
+    this.#options.clock.defer(() => {
+      this.#isSendScheduled = false;
+      this.#send();
     });
   }
 
-  #ask(): void {
-    if (this.#asked !== undefined || this.#cancelRetry !== undefined) return;
-    const readers = this.#gathering.filter((reader) => this.#readers.has(reader));
-    this.#gathering = [];
+  #send(): void {
+    if (this.#inFlight !== undefined || this.#cancelRetry !== undefined) return;
+    const readers = this.#queued.filter((reader) => this.#readers.has(reader));
+    this.#queued = [];
     if (readers.length === 0) return;
     const position = this.#nextPosition++;
-    this.#asked = { position, readers };
-    this.#options.ask(position);
+    this.#inFlight = { position, readers };
+    this.#options.requestReadIndex(position);
   }
 
   /** The readers of that question; undefined if none of them waits any more. */
-  #answered(position: number): readonly Reader[] | undefined {
-    if (this.#asked?.position !== position) return undefined;
-    const { readers } = this.#asked;
-    this.#asked = undefined;
+  #takeInFlight(position: number): readonly Reader[] | undefined {
+    if (this.#inFlight?.position !== position) return undefined;
+    const { readers } = this.#inFlight;
+    this.#inFlight = undefined;
     return readers;
   }
 
   /** One timer for all readers, set for the next one that is due. */
-  #refuseDue(): void {
+  #rejectExpired(): void {
     const { clock, timeoutMs } = this.#options;
     this.#cancelDeadline = undefined;
     for (const reader of this.#readers) {
-      const leftMs = reader.deadlineMs - clock.monotonicMs();
-      if (leftMs > 0) {
-        this.#cancelDeadline = clock.after(leftMs, () => this.#refuseDue());
+      const remainingMs = reader.deadlineMs - clock.monotonicMs();
+      if (remainingMs > 0) {
+        this.#cancelDeadline = clock.after(remainingMs, () => this.#rejectExpired());
         break;
       }
       this.#readers.delete(reader);
-      reader.reject(unconfirmed(timeoutMs));
+      reader.reject(readTimeoutError(timeoutMs));
     }
     // A question that no reader waits for any more must not delay the next one.
-    if (this.#asked?.readers.every((reader) => !this.#readers.has(reader))) this.#asked = undefined;
-    this.#askSoon();
+    if (this.#inFlight?.readers.every((reader) => !this.#readers.has(reader))) this.#inFlight = undefined;
+    this.#scheduleSend();
   }
 }
 
-function unconfirmed(timeoutMs: number): DepositoError {
+function readTimeoutError(timeoutMs: number): DepositoError {
   return new DepositoError(
     "no-quorum",
     `no majority of voters confirmed the read within ${timeoutMs} ms; try again, or ask another node`,
   );
 }
 
-function stopping(): DepositoError {
+function stoppingError(): DepositoError {
   return new DepositoError("no-quorum", "this node is stopping; ask another node");
 }

@@ -1,9 +1,9 @@
-import { pause } from "../base/aborting.ts";
-import { repeatedly } from "../base/clock.ts";
+import { sleep } from "../base/aborting.ts";
+import { repeatEvery } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
-import { GroupHealth, type GroupHealthOptions } from "./group-health.ts";
+import { QuorumMonitor, type QuorumMonitorOptions } from "./group-health.ts";
 
-export interface ReadinessOptions extends GroupHealthOptions {
+export interface ReadinessOptions extends QuorumMonitorOptions {
   readonly barrier: () => Promise<void>;
   /** Whether this node is connected to so many voters that they are a majority with it. Other members may be away. */
   readonly hasMajority: () => boolean;
@@ -12,9 +12,9 @@ export interface ReadinessOptions extends GroupHealthOptions {
 }
 
 const retryMs = 1000;
-const lookEveryMs = 1000;
+const pollIntervalMs = 1000;
 /** So long a leader may be unknown or out of reach, as during an election, before clients are better served elsewhere. */
-const patienceMs = 5000;
+const leaderlessGraceMs = 5000;
 
 /**
  * Whether the node should get requests: once it has applied what the leader had committed when it joined, and as long as it is not cut off
@@ -22,21 +22,21 @@ const patienceMs = 5000;
  */
 export class Readiness {
   readonly #options: ReadinessOptions;
-  readonly #health: GroupHealth;
+  readonly #quorumMonitor: QuorumMonitor;
   readonly #caughtUp = Promise.withResolvers<void>();
   #hasCaughtUp = false;
   /** When a leader was last known and within reach. */
-  #ledMs: number;
+  #leaderSeenMs: number;
 
   constructor(options: ReadinessOptions) {
     this.#options = options;
-    this.#health = new GroupHealth(options);
-    this.#ledMs = options.clock.monotonicMs();
+    this.#quorumMonitor = new QuorumMonitor(options);
+    this.#leaderSeenMs = options.clock.monotonicMs();
   }
 
   /** What only an operator can mend in this group, and how; undefined where no such thing is known. */
-  get trouble(): string | undefined {
-    return this.#health.trouble;
+  get operatorAlert(): string | undefined {
+    return this.#quorumMonitor.operatorAlert;
   }
 
   /** Resolves once the node should get requests; never if it is stopped before. */
@@ -45,13 +45,13 @@ export class Readiness {
   }
 
   /** Resolves when the node has caught up, or is stopped; the group's health is watched until it is stopped. */
-  async reach(): Promise<void> {
+  async start(): Promise<void> {
     const { clock, barrier, hasMajority, signal } = this.#options;
-    this.#health.start();
-    const stopLooking = repeatedly(clock, lookEveryMs, () => this.#look());
+    this.#quorumMonitor.start();
+    const stopPolling = repeatEvery(clock, pollIntervalMs, () => this.#checkLeader());
     const stop = () => {
-      this.#health.stop();
-      stopLooking();
+      this.#quorumMonitor.stop();
+      stopPolling();
     };
     signal.addEventListener("abort", stop, { once: true });
     while (!signal.aborted && !this.#hasCaughtUp) {
@@ -61,43 +61,43 @@ export class Readiness {
       } catch (error) {
         if (!(error instanceof DepositoError)) throw error;
       }
-      if (!this.#hasCaughtUp) await pause(clock, retryMs, signal);
+      if (!this.#hasCaughtUp) await sleep(clock, retryMs, signal);
     }
     if (this.#hasCaughtUp) this.#caughtUp.resolve();
   }
 
   /** Why the node should not get requests; empty when it should. */
   get reasons(): readonly string[] {
-    if (this.trouble !== undefined) return [this.trouble];
+    if (this.operatorAlert !== undefined) return [this.operatorAlert];
     const reasons: string[] = [];
-    const { self, heard, isInstalling } = this.#options;
+    const { self, gossipOf, isInstalling } = this.#options;
     if (isInstalling()) reasons.push("the catalog is being installed from a peer");
-    if (!this.#hasCaughtUp || this.#isCutOff) reasons.push(this.#whyBehind());
-    else if (heard(self)?.status.isCompared === false)
+    if (!this.#hasCaughtUp || this.#isPartitioned) reasons.push(this.#notReadyReason());
+    else if (gossipOf(self)?.status.isCompared === false)
       reasons.push("the disk is being compared with the restored catalog");
     return reasons;
   }
 
-  #look(): void {
-    if (this.#reachesLeader) this.#ledMs = this.#options.clock.monotonicMs();
+  #checkLeader(): void {
+    if (this.#isLeaderReachable) this.#leaderSeenMs = this.#options.clock.monotonicMs();
   }
 
   /** Heartbeats come on the leader's connection, and requests leave on this node's own, which alone may be refused. */
-  get #reachesLeader(): boolean {
-    const { raft, heard } = this.#options;
+  get #isLeaderReachable(): boolean {
+    const { raft, gossipOf } = this.#options;
     const { leader } = raft();
-    return leader !== undefined && heard(leader)?.alive === true;
+    return leader !== undefined && gossipOf(leader)?.alive === true;
   }
 
-  get #isCutOff(): boolean {
-    return !this.#reachesLeader && this.#options.clock.monotonicMs() - this.#ledMs >= patienceMs;
+  get #isPartitioned(): boolean {
+    return !this.#isLeaderReachable && this.#options.clock.monotonicMs() - this.#leaderSeenMs >= leaderlessGraceMs;
   }
 
-  #whyBehind(): string {
+  #notReadyReason(): string {
     const { raft, hasMajority } = this.#options;
     const { leader } = raft();
     if (leader === undefined) return "no leader is known";
     if (!hasMajority()) return "too few other nodes are connected";
-    return this.#reachesLeader ? `catching up with ${leader}` : `the leader ${leader} cannot be reached`;
+    return this.#isLeaderReachable ? `catching up with ${leader}` : `the leader ${leader} cannot be reached`;
   }
 }

@@ -6,29 +6,29 @@ export interface RemovalWatchOptions
   readonly clusterId: ClusterId;
   readonly clusterName: string;
   /** The last entry at which this node is known to have been a member. */
-  readonly memberAt: LogIndex;
+  readonly lastMemberIndex: LogIndex;
 }
 
 /** Finds out whether a node without a usable catalog was removed from the group. */
 export class RemovalWatch implements Disposable {
-  readonly #gone = new AbortController();
+  readonly #removed = new AbortController();
   readonly #rosters: RosterWatch;
 
-  constructor({ clusterId, clusterName, memberAt, ...options }: RemovalWatchOptions) {
-    const known = { clusterId, clusterName, applied: memberAt, members: [] };
+  constructor({ clusterId, clusterName, lastMemberIndex, ...options }: RemovalWatchOptions) {
+    const localRoster = { clusterId, clusterName, applied: lastMemberIndex, members: [] };
     this.#rosters = new RosterWatch({
       ...options,
-      own: () => known,
-      byLog: (roster) => roster.members,
+      localRoster: () => localRoster,
+      membersByLog: (roster) => roster.members,
       hasLeader: () => false,
-      onFatal: (error) => this.#gone.abort(error),
+      onFatal: (error) => this.#removed.abort(error),
     });
     this.#rosters.start();
   }
 
   /** Aborts with `not-a-member` once it is known that this node was removed. */
   get signal(): AbortSignal {
-    return this.#gone.signal;
+    return this.#removed.signal;
   }
 
   [Symbol.dispose](): void {

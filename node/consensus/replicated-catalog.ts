@@ -10,9 +10,9 @@ import { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
 import { isRecentCommand, readMeta } from "../catalog/apply.ts";
-import { problemOfProposals } from "../catalog/codec.ts";
+import { validateProposals } from "../catalog/codec.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
-import { holdsAt } from "../catalog/level.ts";
+import { hasFeature } from "../catalog/level.ts";
 import { readLevel, readMembers } from "../catalog/tables.ts";
 import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
 import type { Roster } from "../peers/calls/hello.ts";
@@ -22,47 +22,47 @@ import { isQuorum } from "../raft/quorum.ts";
 import type {
   Configuration,
   ConsensusCore,
+  DesiredMembers,
   Entry,
   Leadership,
   MembershipRefusal,
   RaftStatus,
-  WantedMembers,
 } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
-import { agreedTime, withLaterStamps } from "./agreed-time.ts";
+import { clusterClock, withLaterTimestamps } from "./agreed-time.ts";
 import { type AppliedBatch, Applier } from "./applier.ts";
 import { CatalogComparison } from "./catalog-comparison.ts";
 import { CatalogFetch } from "./catalog-fetch.ts";
 import { type Checkpoint, Checkpoints } from "./checkpoints.ts";
-import { Departure } from "./departure.ts";
+import { LeadershipHandover } from "./departure.ts";
 import { ConsensusDriver } from "./driver.ts";
 import { FileWatch } from "./file-watch.ts";
-import { heldByOthers, LogRetention, needsOf } from "./log-retention.ts";
+import { appliedByOthers, LogRetention, logDemandsOf } from "./log-retention.ts";
 import { MemberList, removedError } from "./member-list.ts";
-import { type AppliedGroup, MembersByLog } from "./members-by-log.ts";
+import { type AppliedMembership, LogMembership } from "./members-by-log.ts";
 import { createReplicationMetrics, type ReplicationMetrics } from "./metrics.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
-import { lostChangesError, type OwnStart } from "./own-start.ts";
+import { lostChangesError, type StartCounter } from "./own-start.ts";
 import { Readiness } from "./readiness.ts";
-import { Requests } from "./requests.ts";
+import { PendingRequests } from "./requests.ts";
 import { SnapshotServer } from "./snapshot-source.ts";
-import { snapshotSources } from "./snapshot-sources.ts";
-import type { Order, Replication, Settled } from "./types.ts";
-import { watchCatalog } from "./watched-catalog.ts";
+import { rankSnapshotSources } from "./snapshot-sources.ts";
+import type { ProposalRequest, ProposalResult, Replication } from "./types.ts";
+import { withDamageGuard } from "./watched-catalog.ts";
 
 /** Made by `openReplicatedCatalog`; nothing moves before `start`. */
 export class ReplicatedCatalog implements Replication {
-  readonly ownStart: OwnStart;
+  readonly startCounter: StartCounter;
   readonly #options: ReplicatedCatalogOptions;
   readonly #driver: ConsensusDriver;
   readonly #applier: Applier;
-  readonly #requests: Requests;
+  readonly #requests: PendingRequests;
   readonly #fetch: CatalogFetch;
-  readonly #departure: Departure;
+  readonly #handover: LeadershipHandover;
   readonly #readiness: Readiness;
-  readonly #ownTasks = new Listeners<readonly TaskRow[]>();
+  readonly #localTaskListeners = new Listeners<readonly TaskRow[]>();
   readonly files = new FileWatch();
-  readonly #changes = new Listeners<void>();
+  readonly #clusterListeners = new Listeners<void>();
   readonly #stopping = new AbortController();
   readonly #metrics: ReplicationMetrics;
   readonly checkpoints: Checkpoints;
@@ -70,7 +70,7 @@ export class ReplicatedCatalog implements Replication {
   readonly snapshots: SnapshotServer;
   readonly #memberList: MemberList;
   /** The members by the log, which is ahead of the catalog. */
-  readonly #membersByLog: MembersByLog;
+  readonly #logMembership: LogMembership;
   readonly #comparison: CatalogComparison;
   readonly #laterClock: Clock;
   #leadership: Leadership;
@@ -78,18 +78,18 @@ export class ReplicatedCatalog implements Replication {
   /** `unapplied`: what the log holds beyond the catalog. */
   constructor(options: ReplicatedCatalogOptions, core: ConsensusCore, unapplied: readonly Entry[]) {
     this.#options = options;
-    this.ownStart = options.ownStart;
-    const { clock, chance, heard, onFatal, tuning } = options;
-    const catalog = watchCatalog(options.stores.catalog, onFatal);
+    this.startCounter = options.startCounter;
+    const { clock, random, gossipOf, onFatal, tuning } = options;
+    const catalog = withDamageGuard(options.stores.catalog, onFatal);
     const self = { id: options.self, incarnation: options.incarnation };
     const { clusterName } = readMeta(catalog);
     this.#memberList = new MemberList(self, { clusterName, members: readMembers(catalog) });
-    this.#laterClock = agreedTime({ group: this, heard, clock }, "later");
+    this.#laterClock = clusterClock({ cluster: this, gossipOf, clock }, "later");
     this.checkpoints = new Checkpoints(tuning.checkpointEntries);
     const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
     this.#comparison = new CatalogComparison({
       checkpoints: this.checkpoints,
-      others: () => this.members().length - 1,
+      peerCount: () => this.members().length - 1,
       logger: options.logger,
       onFatal,
     });
@@ -97,7 +97,7 @@ export class ReplicatedCatalog implements Replication {
       store: () => this.#applier.catalog,
       term: () => this.raft().term,
       clock,
-      chance,
+      random,
       limits: tuning.snapshots,
       onChunk: (chunk) => this.#metrics.snapshotChunkSent(chunk),
     });
@@ -108,29 +108,29 @@ export class ReplicatedCatalog implements Replication {
       waitingReads: () => this.#requests.waitingReads,
       unwritten: () => this.#driver.unwritten,
       unapplied: () => this.#applier.queued,
-      snapshotsServed: () => this.snapshots.needs.length,
+      snapshotsServed: () => this.snapshots.logDemands.length,
       isInstalling: () => this.isInstalling,
     });
-    if (options.hasReplaced) this.#metrics.snapshotInstalled();
+    if (options.wasCatalogReplaced) this.#metrics.snapshotInstalled();
     this.#leadership = core.status();
     this.#driver = new ConsensusDriver({
       core,
       log: options.stores.log,
       clock,
-      fullRoundBytes: tuning.fullRoundBytes,
+      maxProposalBatchBytes: tuning.maxProposalBatchBytes,
       onFatal,
-      room: () => this.#applier.room,
+      backpressure: () => this.#applier.backpressure,
       onSynced: (durationMs, entries) => this.#metrics.logSynced(durationMs, entries),
       send: ({ to, message }) => options.send(to, { type: "raft", message }),
       events: {
         committed: (entries) => this.#applier.enqueue(entries),
-        logged: (entries) => this.#membersByLog.logged(entries),
+        appended: (entries) => this.#logMembership.appended(entries),
         readsConfirmed: (reads) => this.#requests.readsConfirmed(reads),
         readsRefused: (positions) => this.#requests.readsRefused(positions),
         leadership: (change) => this.#leadershipChanged(change),
-        snapshotNeeded: (need) => this.#fetch.begin(need),
+        snapshotNeeded: (need) => this.#fetch.request(need),
         contradicted: () => onFatal(lostChangesError(options.self)),
-        refilled: () => options.logger.info("the log has all again that this node ever promised to keep"),
+        acksRecovered: () => options.logger.info("the log has all again that this node ever promised to keep"),
       },
     });
     this.#applier = new Applier({
@@ -140,16 +140,16 @@ export class ReplicatedCatalog implements Replication {
       checkpoints: this.checkpoints,
       retention: new LogRetention({
         ...tuning,
-        room: () => options.stores.room(),
-        needs: () => [...this.snapshots.needs, ...needsOf(this.#others, heard, clock)],
+        diskUsage: () => options.stores.space(),
+        demands: () => [...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)],
       }),
       onApplied: (batch) => this.#applied(batch),
       onDecided: (durationMs, entries) => this.#metrics.applied(durationMs, entries),
       onTrimmable: (through) => void this.#driver.trim(through),
       onFatal,
     });
-    this.#membersByLog = new MembersByLog(this.#group, unapplied, isKnown, tuning.commandWindowEntries);
-    this.#requests = new Requests({
+    this.#logMembership = new LogMembership(this.#appliedMembership, unapplied, isKnown, tuning.commandWindowEntries);
+    this.#requests = new PendingRequests({
       ...options,
       applied: () => this.applied,
       timeoutMs: tuning.quorumTimeoutMs,
@@ -158,31 +158,31 @@ export class ReplicatedCatalog implements Replication {
         const { leader } = this.#leadership;
         return leader === undefined ? 0 : options.queuedBytes(leader);
       },
-      ask: (position) => this.#driver.step({ type: "read", position }),
+      requestReadIndex: (position) => this.#driver.step({ type: "read", position }),
     });
     this.#fetch = new CatalogFetch({
       ...options,
       self,
-      begin: () => options.stores.installCatalog(),
-      giveUp: () => options.stores.giveUpCatalog(),
-      heldByOthers: () => heldByOthers(options.self, this.configuration(), heard),
+      createInstaller: () => options.stores.installCatalog(),
+      dropCatalog: () => options.stores.discardCatalog(),
+      appliedByOthers: () => appliedByOthers(options.self, this.configuration(), gossipOf),
       catalog: () => catalog,
       applied: () => this.applied,
       commandWindowEntries: tuning.commandWindowEntries,
-      sources: (need) => snapshotSources({ ...need, self: options.self, members: this.#others, heard }),
+      sources: (need) => rankSnapshotSources({ ...need, self: options.self, members: this.#peerIds, gossipOf }),
       onTransfer: (transfer) => this.#metrics.snapshotReceived(transfer),
     });
-    this.#departure = new Departure({
+    this.#handover = new LeadershipHandover({
       self: options.self,
       clock,
       raft: () => this.raft(),
       transfer: () => this.#driver.step({ type: "transfer-leadership", to: undefined }),
-      giveUp: () => this.#requests.giveUp(),
+      rejectPending: () => this.#requests.rejectAll(),
     });
     this.#readiness = new Readiness({
       ...options,
       barrier: () => this.barrier(),
-      hasMajority: () => isQuorum(this.configuration(), (voter) => heard(voter)?.alive === true),
+      hasMajority: () => isQuorum(this.configuration(), (voter) => gossipOf(voter)?.alive === true),
       isInstalling: () => this.isInstalling,
       raft: () => this.raft(),
       signal: this.#stopping.signal,
@@ -191,31 +191,31 @@ export class ReplicatedCatalog implements Replication {
 
   start(): void {
     this.#driver.start();
-    void this.#readiness.reach();
+    void this.#readiness.start();
   }
 
   get caughtUp(): Promise<void> {
     return this.#readiness.caughtUp;
   }
 
-  propose(order: Order): Promise<Outcome> {
+  propose(proposal: ProposalRequest): Promise<Outcome> {
     return new Promise((resolve, reject) =>
-      this.#propose(order, (result) => (result instanceof DepositoError ? reject(result) : resolve(result))),
+      this.#propose(proposal, (result) => (result instanceof DepositoError ? reject(result) : resolve(result))),
     );
   }
 
-  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]> {
+  proposeAll(proposals: readonly ProposalRequest[]): Promise<readonly ProposalResult[]> {
     return new Promise((resolve) => {
-      const results: Settled[] = [];
-      let open = orders.length;
-      if (open === 0) resolve(results);
-      orders.forEach((order, at) => {
-        const settle = (result: Settled): void => {
-          results[at] = result;
-          if (--open === 0) resolve(results);
+      const results: ProposalResult[] = [];
+      let remaining = proposals.length;
+      if (remaining === 0) resolve(results);
+      proposals.forEach((proposal, index) => {
+        const settle = (result: ProposalResult): void => {
+          results[index] = result;
+          if (--remaining === 0) resolve(results);
         };
         try {
-          this.#propose(order, settle);
+          this.#propose(proposal, settle);
         } catch (error) {
           if (!(error instanceof DepositoError)) throw error;
           settle(error);
@@ -224,13 +224,13 @@ export class ReplicatedCatalog implements Replication {
     });
   }
 
-  #propose(order: Order, settle: (result: Settled) => void): void {
+  #propose(proposal: ProposalRequest, settle: (result: ProposalResult) => void): void {
     const level = readLevel(this.catalog);
     // A node that does not know the command could never apply it.
-    if (levelOfCommand(order) > level)
+    if (levelOfCommand(proposal) > level)
       throw new DepositoError("no-quorum", `the group is being upgraded, and does not take this yet: ask again`);
-    const hasTwoTimes = holdsAt(level, "commands have an expiry time");
-    this.#requests.propose(hasTwoTimes ? withLaterStamps(order, this.#laterClock.wallMs()) : order, settle);
+    const hasExpiryTime = hasFeature(level, "expiryTime");
+    this.#requests.propose(hasExpiryTime ? withLaterTimestamps(proposal, this.#laterClock.wallMs()) : proposal, settle);
   }
 
   barrier(): Promise<void> {
@@ -245,8 +245,8 @@ export class ReplicatedCatalog implements Replication {
     return this.#applier.meta.applied.index;
   }
 
-  get life(): LogIndex {
-    return this.#memberList.life;
+  get epoch(): LogIndex {
+    return this.#memberList.epoch;
   }
 
   get clusterName(): string {
@@ -261,14 +261,14 @@ export class ReplicatedCatalog implements Replication {
 
   /** The members by `roster`, in the incarnations that this node's log has. */
   membersByLog(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
-    return this.#membersByLog.over(roster);
+    return this.#logMembership.overlay(roster);
   }
 
   totals(): CatalogTotals {
     return this.#applier.meta.totals;
   }
 
-  get #others(): readonly NodeId[] {
+  get #peerIds(): readonly NodeId[] {
     return this.members().flatMap(({ id }) => (id === this.#options.self ? [] : [id]));
   }
 
@@ -285,13 +285,13 @@ export class ReplicatedCatalog implements Replication {
   }
 
   /** Starts a change of the Raft configuration; returns the reason if it did not start. */
-  changeMembership(wanted: WantedMembers): MembershipRefusal | undefined {
+  changeMembership(wanted: DesiredMembers): MembershipRefusal | undefined {
     return this.#driver.step({ type: "change-membership", ...wanted }).refusedMembership;
   }
 
   /** Whether this node is getting a new catalog from a peer. */
   get isInstalling(): boolean {
-    return this.#fetch.isUnderWay;
+    return this.#fetch.isInFlight;
   }
 
   raft(): RaftStatus {
@@ -308,16 +308,16 @@ export class ReplicatedCatalog implements Replication {
     return { ready: reasons.length === 0, reasons };
   }
 
-  trouble(): string | undefined {
-    return this.#readiness.trouble;
+  operatorAlert(): string | undefined {
+    return this.#readiness.operatorAlert;
   }
 
-  onOwnTasks(listener: (rows: readonly TaskRow[]) => void): () => void {
-    return this.#ownTasks.add(listener);
+  onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void {
+    return this.#localTaskListeners.add(listener);
   }
 
-  onGroupChange(listener: () => void): () => void {
-    return this.#changes.add(listener);
+  onClusterChange(listener: () => void): () => void {
+    return this.#clusterListeners.add(listener);
   }
 
   /** Handles a peer's frame for consensus. */
@@ -334,7 +334,7 @@ export class ReplicatedCatalog implements Replication {
 
   /** If this node does not lead any more, they are lost here, and their door sends them again to the new leader. */
   #receiveProposals(from: NodeId, proposals: readonly Uint8Array[]): void {
-    const problem = problemOfProposals(proposals);
+    const problem = validateProposals(proposals);
     if (problem === undefined) this.#driver.propose(proposals, from);
     else this.#options.logger.error({ from, error: problem }, "proposals that cannot be decoded: dropped");
   }
@@ -345,25 +345,25 @@ export class ReplicatedCatalog implements Replication {
   }
 
   peerConnected(peer: NodeId): void {
-    this.#departure.peerConnected(peer);
+    this.#handover.peerConnected(peer);
     if (peer === this.#leadership.leader) this.#requests.leaderReconnected();
   }
 
   peerRefused(peer: NodeId): void {
     this.#driver.step({ type: "peer-refused", peer });
-    this.#departure.peerRefused(peer);
+    this.#handover.peerRefused(peer);
   }
 
-  /** This node will stop: resolves when another one leads, when none could, or after `withinMs`. */
-  handOver(withinMs: number): Promise<void> {
-    return this.#departure.begin(withinMs);
+  /** This node will stop: resolves when another one leads, when none could, or after `timeoutMs`. */
+  handOverLeadership(timeoutMs: number): Promise<void> {
+    return this.#handover.run(timeoutMs);
   }
 
   /** Gives up every request that waits for a majority here; resolves when nothing is written any more. */
   async stop(): Promise<void> {
     const reason = new DepositoError("no-quorum", "this node is stopping");
     this.#stopping.abort(reason);
-    this.#requests.giveUp();
+    this.#requests.rejectAll();
     await this.#fetch.stop(reason);
     await this.snapshots.close();
     await this.#driver.stop();
@@ -382,33 +382,33 @@ export class ReplicatedCatalog implements Replication {
     this.#leadership = change;
     this.#options.logger.info(change, "leadership");
     this.#metrics.leadershipChanged(change);
-    this.#departure.leadershipChanged(change);
-    this.#changes.tell();
+    this.#handover.leadershipChanged(change);
+    this.#clusterListeners.emit();
     if (change.leader === undefined || !leaderChanged) return;
-    this.#requests.leaderFound();
+    this.#requests.leaderChanged();
   }
 
   #applied(batch: AppliedBatch): void {
     const { applied, results, tasks } = batch;
-    this.#options.witness?.applied(batch, this.#applier);
+    this.#options.observer?.applied(batch, this.#applier);
     if (batch.members !== undefined) this.#membersChanged(batch.members);
-    this.#membersByLog.applied(this.#group);
-    if (batch.members !== undefined || batch.configured) this.#changes.tell();
+    this.#logMembership.applied(this.#appliedMembership);
+    if (batch.members !== undefined || batch.configurationChanged) this.#clusterListeners.emit();
     this.#driver.step({ type: "applied", index: applied });
     this.#requests.applied(results);
-    const own = tasks.filter(({ node }) => node === this.#options.self);
-    if (own.length > 0) this.#ownTasks.tell(own);
-    this.files.changed(batch.fileRows);
+    const localTasks = tasks.filter(({ node }) => node === this.#options.self);
+    if (localTasks.length > 0) this.#localTaskListeners.emit(localTasks);
+    this.files.notify(batch.fileRows);
   }
 
-  get #group(): AppliedGroup {
+  get #appliedMembership(): AppliedMembership {
     const level = readLevel(this.catalog);
     return { applied: this.applied, members: this.members(), configuration: this.configuration(), level };
   }
 
   #membersChanged(members: readonly MemberRecord[]): void {
     if (this.#memberList.update(members)) return;
-    this.#requests.giveUp();
+    this.#requests.rejectAll();
     this.#options.onFatal(removedError(this.#options.self, this.clusterName));
   }
 }

@@ -1,4 +1,4 @@
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import type { LogIndex } from "../base/ids.ts";
 import type { AppliedBatch } from "./applier.ts";
@@ -6,11 +6,11 @@ import type { DriverEvents } from "./driver.ts";
 import { Proposer } from "./proposer.ts";
 import type { QueueDepth } from "./queue-depth.ts";
 import { ReadBarrier } from "./read-barrier.ts";
-import type { Order, Settled } from "./types.ts";
+import type { ProposalRequest, ProposalResult } from "./types.ts";
 
-export interface RequestsOptions {
+export interface PendingRequestsOptions {
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly random: RandomSource;
   /** How often this node was started: makes read positions unique. */
   readonly boots: number;
   readonly timeoutMs: number;
@@ -20,7 +20,7 @@ export interface RequestsOptions {
   /** Bytes that still wait for the link to the leader. */
   readonly queuedBytes: () => number;
   /** Starts a read in the core. */
-  readonly ask: (position: number) => void;
+  readonly requestReadIndex: (position: number) => void;
 }
 
 const maxPositionsPerBoot = 2 ** 30;
@@ -28,11 +28,11 @@ const maxPendingBytes = 32 << 20;
 const maxWaitingReads = 65_536;
 
 /** Changes and reads of this door that wait for a majority, and for this node's own apply. */
-export class Requests implements Pick<DriverEvents, "readsConfirmed" | "readsRefused"> {
+export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "readsRefused"> {
   readonly #proposer: Proposer;
   readonly #reads: ReadBarrier;
 
-  constructor(options: RequestsOptions) {
+  constructor(options: PendingRequestsOptions) {
     const { boots } = options;
     this.#proposer = new Proposer({ ...options, maxPendingBytes });
     this.#reads = new ReadBarrier({
@@ -51,8 +51,8 @@ export class Requests implements Pick<DriverEvents, "readsConfirmed" | "readsRef
   }
 
   /** As `Proposer.propose`. */
-  propose(order: Order, settle: (result: Settled) => void): void {
-    this.#proposer.propose(order, settle);
+  propose(proposal: ProposalRequest, settle: (result: ProposalResult) => void): void {
+    this.#proposer.propose(proposal, settle);
   }
 
   barrier(): Promise<void> {
@@ -68,7 +68,7 @@ export class Requests implements Pick<DriverEvents, "readsConfirmed" | "readsRef
   }
 
   /** There is another leader than before. */
-  leaderFound(): void {
+  leaderChanged(): void {
     this.#proposer.resubmit();
     this.#reads.retry();
   }
@@ -80,11 +80,11 @@ export class Requests implements Pick<DriverEvents, "readsConfirmed" | "readsRef
 
   applied(results: AppliedBatch["results"]): void {
     for (const { id, outcome } of results) this.#proposer.applied(id, outcome);
-    this.#reads.appliedMoved();
+    this.#reads.appliedAdvanced();
   }
 
   /** Answers every request that waits for a majority here, and refuses new ones. */
-  giveUp(): void {
+  rejectAll(): void {
     this.#proposer.stop();
     this.#reads.stop();
   }

@@ -1,17 +1,17 @@
-import { type Clock, repeatedly } from "../base/clock.ts";
+import { type Clock, repeatEvery } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
-import type { Address, MemberFacts } from "../catalog/types.ts";
+import type { Address, MemberInfo } from "../catalog/types.ts";
 import type { Hello, Roster } from "../peers/calls/hello.ts";
 import { removedError } from "./member-list.ts";
 
 export interface RosterWatchOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation };
   /** The group as this node has applied it. */
-  readonly own: () => Roster;
+  readonly localRoster: () => Roster;
   /** The members by a roster, in the incarnations that this node's log has. */
-  readonly byLog: (roster: Roster) => Roster["members"];
+  readonly membersByLog: (roster: Roster) => Roster["members"];
   readonly hasLeader: () => boolean;
   /** Where other nodes of the group may be. */
   readonly addresses: () => readonly Address[];
@@ -22,7 +22,7 @@ export interface RosterWatchOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-const lookEveryMs = 1000;
+const pollIntervalMs = 1000;
 
 /**
  * The members of the group, also after changes that this node has missed. A node that was away would refuse members that were
@@ -31,10 +31,10 @@ const lookEveryMs = 1000;
  */
 export class RosterWatch {
   readonly #options: RosterWatchOptions;
-  #heard: Roster | undefined;
+  #newerRoster: Roster | undefined;
   #refusal: string | undefined;
   #cancel: () => void = () => undefined;
-  #isAsking = false;
+  #isPolling = false;
   #stopped = false;
 
   constructor(options: RosterWatchOptions) {
@@ -42,8 +42,8 @@ export class RosterWatch {
   }
 
   start(): void {
-    this.#cancel = repeatedly(this.#options.clock, lookEveryMs, () => this.#look());
-    this.#look();
+    this.#cancel = repeatEvery(this.#options.clock, pollIntervalMs, () => this.#poll());
+    this.#poll();
   }
 
   stop(): void {
@@ -52,10 +52,10 @@ export class RosterWatch {
   }
 
   /** By the newest roster there is, or by the log where that is newer. */
-  members(): readonly MemberFacts[] {
-    const own = this.#options.own();
-    if (this.#heard !== undefined && this.#heard.applied <= own.applied) this.#heard = undefined;
-    return this.#options.byLog(this.#heard ?? own);
+  members(): readonly MemberInfo[] {
+    const local = this.#options.localRoster();
+    if (this.#newerRoster !== undefined && this.#newerRoster.applied <= local.applied) this.#newerRoster = undefined;
+    return this.#options.membersByLog(this.#newerRoster ?? local);
   }
 
   /** Why every node that answers refuses this one, as with another secret; undefined where one does not, or a leader is known. */
@@ -63,39 +63,39 @@ export class RosterWatch {
     return this.#options.hasLeader() ? undefined : this.#refusal;
   }
 
-  #look(): void {
+  #poll(): void {
     const { hasLeader, onFatal } = this.#options;
-    if (this.#isAsking || this.#stopped || hasLeader()) return;
-    this.#isAsking = true;
-    this.#askAll().then(
+    if (this.#isPolling || this.#stopped || hasLeader()) return;
+    this.#isPolling = true;
+    this.#queryPeers().then(
       () => {
-        this.#isAsking = false;
+        this.#isPolling = false;
       },
       (error: unknown) => {
-        this.#isAsking = false;
+        this.#isPolling = false;
         if (!this.#stopped) onFatal(error);
       },
     );
   }
 
-  async #askAll(): Promise<void> {
+  async #queryPeers(): Promise<void> {
     const refusals: string[] = [];
-    let isKnown = false;
+    let isAccepted = false;
     // Each answer counts at once: a paused node must not delay the others.
-    const asked = this.#options.addresses().map(async (address) => {
-      const answer = await this.#ask(address);
-      if (answer instanceof DepositoError) {
-        if (answer.code === "not-a-member") refusals.push(answer.message);
+    const queries = this.#options.addresses().map(async (address) => {
+      const response = await this.#sendHello(address);
+      if (response instanceof DepositoError) {
+        if (response.code === "not-a-member") refusals.push(response.message);
         return;
       }
-      isKnown = true;
-      if (answer.roster !== undefined) this.#hear(answer.roster);
+      isAccepted = true;
+      if (response.roster !== undefined) this.#acceptRoster(response.roster);
     });
-    await Promise.all(asked);
-    this.#refusal = isKnown ? undefined : refusals[0];
+    await Promise.all(queries);
+    this.#refusal = isAccepted ? undefined : refusals[0];
   }
 
-  async #ask(address: Address): Promise<Hello | DepositoError> {
+  async #sendHello(address: Address): Promise<Hello | DepositoError> {
     try {
       return await this.#options.hello(address);
     } catch (error) {
@@ -104,13 +104,13 @@ export class RosterWatch {
     }
   }
 
-  #hear(roster: Roster): void {
-    const { self, own, logger } = this.#options;
-    const { clusterId, applied } = own();
-    if (roster.clusterId !== clusterId || roster.applied <= Math.max(applied, this.#heard?.applied ?? 0)) return;
+  #acceptRoster(roster: Roster): void {
+    const { self, localRoster, logger } = this.#options;
+    const { clusterId, applied } = localRoster();
+    if (roster.clusterId !== clusterId || roster.applied <= Math.max(applied, this.#newerRoster?.applied ?? 0)) return;
     if (!roster.members.some(({ id, incarnation }) => id === self.id && incarnation === self.incarnation))
       throw removedError(self.id, roster.clusterName);
-    this.#heard = roster;
+    this.#newerRoster = roster;
     logger.info({ applied: roster.applied, members: roster.members.map(({ id }) => id) }, "heard of a newer roster");
   }
 }

@@ -1,33 +1,33 @@
-import { pause, unlessAborted } from "../base/aborting.ts";
+import { sleep, unlessAborted } from "../base/aborting.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
 import { type CatalogMeta, readMeta } from "../catalog/apply.ts";
 import { DigestAccumulator, digestHex, emptyDigest } from "../catalog/digest.ts";
-import { everyRow, keyText, membersKey } from "../catalog/keys.ts";
+import { allRowsRange, keyText, membersKey } from "../catalog/keys.ts";
 import { decodeMembers } from "../catalog/member-codec.ts";
 import { fetchIndexOfCommand } from "../catalog/recent-commands.ts";
 import { readLevel } from "../catalog/tables.ts";
-import type { CatalogReader, MemberFacts } from "../catalog/types.ts";
+import type { CatalogReader, MemberInfo } from "../catalog/types.ts";
 import type { PeerClient, SnapshotChunk, SnapshotCursor } from "../peers/types.ts";
 import type { CatalogInstaller, CatalogStore } from "../storage/types.ts";
-import { CatalogDraft, sumOf } from "./catalog-draft.ts";
+import { addDigests, CatalogDraft } from "./catalog-draft.ts";
 import { lostChangesError } from "./own-start.ts";
 
-export interface SnapshotPull {
+export interface SnapshotPullOptions {
   readonly peers: Pick<PeerClient, "snapshotChunk">;
   /** Nodes to pull from, best first; read again after each failure. */
   readonly sources: () => readonly NodeId[];
-  readonly begin: () => Promise<CatalogInstaller>;
+  readonly createInstaller: () => Promise<CatalogInstaller>;
   /** The catalog that this node has: what is the same in it need not be sent. */
-  readonly present?: Pick<CatalogReader, "range"> | undefined;
+  readonly currentCatalog?: Pick<CatalogReader, "range"> | undefined;
   /** The oldest useful position. When it grows beyond the snapshot that is being pulled, a newer one is pulled in its place. */
-  readonly atLeast: () => LogIndex;
+  readonly minIndex: () => LogIndex;
   /** The incarnation that a snapshot must list; a source that lags behind may not have it yet. */
-  readonly self: Pick<MemberFacts, "id" | "incarnation">;
+  readonly self: Pick<MemberInfo, "id" | "incarnation">;
   /** The last command that this node knows to be committed. A source that remembers as far back must have it, too. */
-  readonly newest?: KnownCommand | undefined;
+  readonly lastCommand?: KnownCommand | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -65,8 +65,8 @@ export interface PulledSnapshot {
 const retryMs = 200;
 const maxRetryMs = 5000;
 /** A source is left for another after so many broken connections in a row, and so long a time. */
-const maxBreaks = 5;
-const patienceMs = 10_000;
+const maxDisconnects = 5;
+const reconnectTimeoutMs = 10_000;
 
 /**
  * Pulls a catalog from the peers until one whole, new enough and with the right digest is on disk. Where a source fails, the next one sends
@@ -75,19 +75,19 @@ const patienceMs = 10_000;
  * @throws {DepositoError} `data-directory-foreign`: the group is of a level that this build does not know, or has lost changes that this
  *   node has.
  */
-export async function pullSnapshot(pull: SnapshotPull): Promise<PulledSnapshot> {
-  const draft = new CatalogDraft(pull.begin, pull.present);
+export async function pullSnapshot(options: SnapshotPullOptions): Promise<PulledSnapshot> {
+  const draft = new CatalogDraft(options.createInstaller, options.currentCatalog);
   try {
     for (let attempt = 0; ; attempt++) {
-      const sources = pull.sources();
+      const sources = options.sources();
       const source = sources[attempt % Math.max(1, sources.length)];
       if (source !== undefined) {
-        const pulled = await tryPull(pull, draft, source);
+        const pulled = await tryPull(options, draft, source);
         if (pulled !== undefined) return pulled;
       }
       const rounds = Math.floor(attempt / Math.max(1, sources.length));
-      await pause(pull.clock, Math.min(retryMs * 2 ** rounds, maxRetryMs), pull.signal);
-      pull.signal.throwIfAborted();
+      await sleep(options.clock, Math.min(retryMs * 2 ** rounds, maxRetryMs), options.signal);
+      options.signal.throwIfAborted();
     }
   } catch (error) {
     await draft.discard();
@@ -95,17 +95,22 @@ export async function pullSnapshot(pull: SnapshotPull): Promise<PulledSnapshot> 
   }
 }
 
-async function tryPull(pull: SnapshotPull, draft: CatalogDraft, source: NodeId): Promise<PulledSnapshot | undefined> {
-  const transfer = new Transfer(pull, draft, source);
+async function tryPull(
+  options: SnapshotPullOptions,
+  draft: CatalogDraft,
+  source: NodeId,
+): Promise<PulledSnapshot | undefined> {
+  const transfer = new Transfer(options, draft, source);
   try {
     return await transfer.run();
   } catch (error) {
-    transfer.failed();
-    const isOfSource = hasOneOf(error, ["peer-unreachable", "peer-refused", "no-catalog", "not-a-member"]);
-    if (!isOfSource && !hasOneOf(error, ["catalog-damaged", "not-enough-space", "storage-unreadable"])) throw error;
-    if (!isOfSource) await draft.discard();
-    pull.onRefusal?.(source, error);
-    pull.logger.warn({ source, error: error.message }, "snapshot transfer failed, trying again");
+    transfer.reportFailure();
+    const isSourceFailure = hasOneOf(error, ["peer-unreachable", "peer-refused", "no-catalog", "not-a-member"]);
+    if (!isSourceFailure && !hasOneOf(error, ["catalog-damaged", "not-enough-space", "storage-unreadable"]))
+      throw error;
+    if (!isSourceFailure) await draft.discard();
+    options.onRefusal?.(source, error);
+    options.logger.warn({ source, error: error.message }, "snapshot transfer failed, trying again");
     return undefined;
   }
 }
@@ -116,128 +121,128 @@ function hasOneOf(error: unknown, codes: readonly DepositoError["code"][]): erro
 
 /** One attempt with one source. */
 class Transfer {
-  readonly #pull: SnapshotPull;
+  readonly #options: SnapshotPullOptions;
   readonly #draft: CatalogDraft;
   readonly #source: NodeId;
   /** Of the rows that the source sent. */
   readonly #digest = new DigestAccumulator();
   /** Of those that it did not send, since this node had them. */
-  #kept = emptyDigest;
+  #reusedDigest = emptyDigest;
   /** Rows outside the digest: the meta row. */
-  readonly #points = new Map<string, Uint8Array>();
+  readonly #undigestedRows = new Map<string, Uint8Array>();
   #sizeBytes = 0;
-  #beganMs: number | undefined;
+  #startedMs: number | undefined;
 
-  constructor(pull: SnapshotPull, draft: CatalogDraft, source: NodeId) {
-    this.#pull = pull;
+  constructor(options: SnapshotPullOptions, draft: CatalogDraft, source: NodeId) {
+    this.#options = options;
     this.#draft = draft;
     this.#source = source;
   }
 
   async run(): Promise<PulledSnapshot> {
-    const { clock, logger } = this.#pull;
+    const { clock, logger } = this.#options;
     // Fetched before anything is created on disk, because often there is no source yet.
-    const first = await this.#next(undefined);
+    const first = await this.#fetchChunk(undefined);
     // Before anything else of it is read: rows of a newer release may be of another form.
     readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
-    this.#checkLife(first);
-    await this.#checkNewest(first);
+    this.#checkMembership(first);
+    await this.#checkLastCommand(first);
     // An older release sends all rows whatever it is told, and a small catalog has come already.
-    const comesWhole = first.through === undefined || first.last;
-    if (comesWhole) await this.#draft.discard();
+    const isFullTransfer = first.through === undefined || first.last;
+    if (isFullTransfer) await this.#draft.discard();
     const installer = await this.#draft.open();
-    this.#beganMs = clock.monotonicMs();
-    await this.#takeAll(first, comesWhole ? async () => [] : (after) => this.#draft.held(after));
-    const meta = this.#verified();
+    this.#startedMs = clock.monotonicMs();
+    await this.#receiveAll(first, isFullTransfer ? async () => [] : (after) => this.#draft.localRanges(after));
+    const meta = this.#verifyDigest();
     logger.info({ source: this.#source, index: meta.applied.index, bytes: this.#sizeBytes }, "snapshot received");
-    this.#tell("complete");
+    this.#reportTransfer("complete");
     // No entry in it was committed in a later term than the source's.
     return { meta, complete: () => installer.complete(first.term), cancel: () => installer.cancel() };
   }
 
-  failed(): void {
-    if (this.#beganMs !== undefined) this.#tell("failed");
+  reportFailure(): void {
+    if (this.#startedMs !== undefined) this.#reportTransfer("failed");
   }
 
   /** Rows lie in key order, so the transfer goes on after the last key when a connection breaks in between. */
-  async #takeAll(first: SnapshotChunk, heldAfter: CatalogDraft["held"]): Promise<void> {
+  async #receiveAll(first: SnapshotChunk, localRangesAfter: CatalogDraft["localRanges"]): Promise<void> {
     const { session } = first;
-    let after: Uint8Array = everyRow.from;
-    let held = await heldAfter(after);
-    for (let chunk = held.length === 0 ? first : await this.#next({ session, after, held }); ; ) {
+    let after: Uint8Array = allRowsRange.from;
+    let held = await localRangesAfter(after);
+    for (let chunk = held.length === 0 ? first : await this.#fetchChunk({ session, after, held }); ; ) {
       for (const { key, value } of chunk.rows) {
         this.#sizeBytes += key.byteLength + value.byteLength;
-        if (!this.#digest.add(key, value)) this.#points.set(keyText(key), value);
+        if (!this.#digest.add(key, value)) this.#undigestedRows.set(keyText(key), value);
       }
-      this.#kept = sumOf(this.#kept, await this.#draft.take(chunk, held));
+      this.#reusedDigest = addDigests(this.#reusedDigest, await this.#draft.applyChunk(chunk, held));
       if (chunk.last) return;
       const through = chunk.through ?? chunk.rows.at(-1)?.key;
       if (through === undefined || Buffer.compare(through, after) <= 0)
         throw new DepositoError("peer-refused", `${this.#source} sent an empty chunk`);
       after = through;
-      held = await heldAfter(after);
-      chunk = await this.#next({ session, after, held });
+      held = await localRangesAfter(after);
+      chunk = await this.#fetchChunk({ session, after, held });
     }
   }
 
-  #verified(): CatalogMeta {
-    const meta = readMeta({ get: (key) => this.#points.get(keyText(key)) });
-    if (digestHex(sumOf(this.#digest.value, this.#kept)) === digestHex(meta.digest)) return meta;
+  #verifyDigest(): CatalogMeta {
+    const meta = readMeta({ get: (key) => this.#undigestedRows.get(keyText(key)) });
+    if (digestHex(addDigests(this.#digest.value, this.#reusedDigest)) === digestHex(meta.digest)) return meta;
     throw new DepositoError("catalog-damaged", `the snapshot of ${this.#source} does not have the digest it claims`);
   }
 
-  async #next(cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
-    const { peers, clock, signal } = this.#pull;
-    const askedMs = clock.monotonicMs();
-    for (let breaks = 0; ; breaks++) {
+  async #fetchChunk(cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
+    const { peers, clock, signal } = this.#options;
+    const requestedMs = clock.monotonicMs();
+    for (let disconnects = 0; ; disconnects++) {
       try {
         const chunk = await unlessAborted(signal, peers.snapshotChunk(this.#source, cursor));
-        this.#check(chunk, cursor);
+        this.#checkChunk(chunk, cursor);
         return chunk;
       } catch (error) {
         if (cursor === undefined || !hasCode(error, "peer-unreachable")) throw error;
-        if (breaks >= maxBreaks && clock.monotonicMs() - askedMs >= patienceMs) throw error;
+        if (disconnects >= maxDisconnects && clock.monotonicMs() - requestedMs >= reconnectTimeoutMs) throw error;
       }
-      await pause(clock, retryMs, signal);
+      await sleep(clock, retryMs, signal);
     }
   }
 
-  #check({ session, applied }: SnapshotChunk, cursor: SnapshotCursor | undefined): void {
-    const atLeast = this.#pull.atLeast();
-    if (applied < atLeast)
-      throw new DepositoError("no-catalog", `the catalog of ${this.#source} is at ${applied}, ${atLeast} is needed`);
+  #checkChunk({ session, applied }: SnapshotChunk, cursor: SnapshotCursor | undefined): void {
+    const minIndex = this.#options.minIndex();
+    if (applied < minIndex)
+      throw new DepositoError("no-catalog", `the catalog of ${this.#source} is at ${applied}, ${minIndex} is needed`);
     if (cursor !== undefined && session !== cursor.session)
       throw new DepositoError("peer-refused", `${this.#source} has started another snapshot meanwhile`);
   }
 
   /** The members stand in the first row of every catalog. */
-  #checkLife({ rows }: SnapshotChunk): void {
+  #checkMembership({ rows }: SnapshotChunk): void {
     const row = rows.find(({ key }) => keyText(key) === keyText(membersKey));
-    const { id, incarnation } = this.#pull.self;
+    const { id, incarnation } = this.#options.self;
     const members = row === undefined ? [] : decodeMembers(row.value);
     if (members.some((member) => member.id === id && member.incarnation === incarnation)) return;
     throw new DepositoError("peer-refused", `${this.#source} does not know that this node belongs to the group`);
   }
 
   /** A group without the last command that this node knows has lost it, and this node may have the only copy. */
-  async #checkNewest({ session, applied }: SnapshotChunk): Promise<void> {
-    const { newest, self } = this.#pull;
-    if (newest === undefined || applied - newest.from >= newest.windowEntries) return;
-    const { from, through } = newest;
+  async #checkLastCommand({ session, applied }: SnapshotChunk): Promise<void> {
+    const { lastCommand, self } = this.#options;
+    if (lastCommand === undefined || applied - lastCommand.from >= lastCommand.windowEntries) return;
+    const { from, through } = lastCommand;
     // A node that has just started may still have to apply it.
     if (applied < through)
       throw new DepositoError("peer-refused", `the catalog of ${this.#source} is at ${applied}, before ${through}`);
-    const index = await fetchIndexOfCommand(newest, async (wanted) => {
-      const { rows } = await this.#next({ session, after: keyBefore(wanted) });
+    const index = await fetchIndexOfCommand(lastCommand, async (wanted) => {
+      const { rows } = await this.#fetchChunk({ session, after: keyBefore(wanted) });
       return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;
     });
     if (index === undefined || index < from || index > through) throw lostChangesError(self.id);
   }
 
-  #tell(result: SnapshotTransfer["result"]): void {
-    const nowMs = this.#pull.clock.monotonicMs();
-    const durationMs = nowMs - (this.#beganMs ?? nowMs);
-    this.#pull.onTransfer?.({ result, sizeBytes: this.#sizeBytes, durationMs });
+  #reportTransfer(result: SnapshotTransfer["result"]): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const durationMs = nowMs - (this.#startedMs ?? nowMs);
+    this.#options.onTransfer?.({ result, sizeBytes: this.#sizeBytes, durationMs });
   }
 }
 

@@ -1,14 +1,14 @@
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type LogIndex, logIndex, type NodeId, type Term } from "../base/ids.ts";
 import { DigestAccumulator, digestHex } from "../catalog/digest.ts";
-import { everyRow, keyAfter } from "../catalog/keys.ts";
+import { allRowsRange, keyAfter } from "../catalog/keys.ts";
 import { readMeta } from "../catalog/meta.ts";
 import type { Row } from "../catalog/tables.ts";
 import type { HeldRange, SnapshotChunk, SnapshotCursor, SnapshotSource } from "../peers/types.ts";
 import type { CatalogSnapshot, CatalogStore } from "../storage/types.ts";
-import type { LogNeed } from "./log-retention.ts";
+import type { LogDemand } from "./log-retention.ts";
 
 export interface ChunkLimits {
   /** A chunk is complete once its keys and values have so many bytes. */
@@ -24,7 +24,7 @@ export interface SnapshotServerOptions {
   /** The term that this node's consensus is in. */
   readonly term: () => Term;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly random: RandomSource;
   readonly limits: ChunkLimits;
   /** Called with each chunk that is sent. */
   readonly onChunk: (chunk: SnapshotChunk) => void;
@@ -41,7 +41,7 @@ interface Session {
   applied: LogIndex | undefined;
   /** The chunk that is being read, and from which key on. */
   reading: { readonly from: Uint8Array; readonly chunk: Promise<SnapshotChunk> } | undefined;
-  usedMs: number;
+  lastUsedMs: number;
   cancelIdle: () => void;
 }
 
@@ -58,52 +58,52 @@ export class SnapshotServer implements SnapshotSource {
   }
 
   /** The nodes that are pulling a snapshot here, or did so a moment ago: they will need the log after it. */
-  get needs(): readonly LogNeed[] {
-    return [...this.#sessions.values()].map(({ applied = logIndex(0) }) => ({ after: applied, isPresent: true }));
+  get logDemands(): readonly LogDemand[] {
+    return [...this.#sessions.values()].map(({ applied = logIndex(0) }) => ({ after: applied, isActive: true }));
   }
 
-  async chunk(peer: NodeId, at: SnapshotCursor | undefined): Promise<SnapshotChunk> {
+  async chunk(peer: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
     const { clock, limits, onChunk } = this.#options;
-    const known = at === undefined ? undefined : this.#sessions.get(at.session);
-    const from = known === undefined || at === undefined ? everyRow.from : keyAfter(at.after);
-    if (known?.reading !== undefined) {
+    const existing = cursor === undefined ? undefined : this.#sessions.get(cursor.session);
+    const from = existing === undefined || cursor === undefined ? allRowsRange.from : keyAfter(cursor.after);
+    if (existing?.reading !== undefined) {
       // Its peer's connection broke meanwhile, and it asks for the same chunk again.
-      if (Buffer.compare(known.reading.from, from) === 0) return await known.reading.chunk;
+      if (Buffer.compare(existing.reading.from, from) === 0) return await existing.reading.chunk;
       throw new DepositoError("node-busy", "another chunk of this session is being read");
     }
-    const session = known ?? (await this.#begin(peer));
+    const session = existing ?? (await this.#openSession(peer));
     session.cancelIdle();
     try {
-      session.reading = { from, chunk: readChunk(session, from, at?.held ?? [], limits) };
+      session.reading = { from, chunk: readChunk(session, from, cursor?.held ?? [], limits) };
       const chunk = await session.reading.chunk;
       onChunk(chunk);
       return chunk;
     } catch (error) {
-      await this.#end(session);
+      await this.#closeSession(session);
       throw error;
     } finally {
       session.reading = undefined;
-      session.usedMs = clock.monotonicMs();
-      if (this.#sessions.get(session.id) === session) this.#endWhenIdle(session);
+      session.lastUsedMs = clock.monotonicMs();
+      if (this.#sessions.get(session.id) === session) this.#closeWhenIdle(session);
     }
   }
 
   /** Closes every view; transfers under way fail. */
   async close(): Promise<void> {
-    await Promise.all([...this.#sessions.values()].map((session) => this.#end(session)));
+    await Promise.all([...this.#sessions.values()].map((session) => this.#closeSession(session)));
   }
 
-  async #begin(peer: NodeId): Promise<Session> {
+  async #openSession(peer: NodeId): Promise<Session> {
     const view = await this.#options.store().snapshot();
     const term = this.#options.term();
     try {
-      this.#makeRoom(peer);
+      this.#evictSessions(peer);
     } catch (error) {
       await view.close();
       throw error;
     }
-    const id = this.#options.chance.secret(16).toString("hex");
-    const usedMs = this.#options.clock.monotonicMs();
+    const id = this.#options.random.secret(16).toString("hex");
+    const lastUsedMs = this.#options.clock.monotonicMs();
     const session: Session = {
       id,
       peer,
@@ -111,7 +111,7 @@ export class SnapshotServer implements SnapshotSource {
       term,
       applied: undefined,
       reading: undefined,
-      usedMs,
+      lastUsedMs,
       cancelIdle: () => {},
     };
     this.#sessions.set(id, session);
@@ -119,32 +119,32 @@ export class SnapshotServer implements SnapshotSource {
   }
 
   /** A peer has one session, and all together have `maxSessions`. @throws {DepositoError} `node-busy` */
-  #makeRoom(peer: NodeId): void {
-    const former = [...this.#sessions.values()].find((session) => session.peer === peer);
-    if (former !== undefined) this.#endUnwatched(former);
-    if (this.#sessions.size >= maxSessions) this.#endUnwatched(this.#leastUseful());
+  #evictSessions(peer: NodeId): void {
+    const previous = [...this.#sessions.values()].find((session) => session.peer === peer);
+    if (previous !== undefined) this.#closeInBackground(previous);
+    if (this.#sessions.size >= maxSessions) this.#closeInBackground(this.#oldestIdleSession());
   }
 
   /** The session to give up for a new one. @throws {DepositoError} `node-busy` while both are in use. */
-  #leastUseful(): Session {
+  #oldestIdleSession(): Session {
     const nowMs = this.#options.clock.monotonicMs();
-    const quiet = [...this.#sessions.values()]
-      .filter((session) => session.reading === undefined && nowMs - session.usedMs >= quietMs)
-      .sort((one, other) => one.usedMs - other.usedMs)[0];
-    if (quiet === undefined) throw new DepositoError("node-busy", `${maxSessions} snapshots are being served already`);
-    return quiet;
+    const idle = [...this.#sessions.values()]
+      .filter((session) => session.reading === undefined && nowMs - session.lastUsedMs >= evictableAfterMs)
+      .sort((one, other) => one.lastUsedMs - other.lastUsedMs)[0];
+    if (idle === undefined) throw new DepositoError("node-busy", `${maxSessions} snapshots are being served already`);
+    return idle;
   }
 
-  #endWhenIdle(session: Session): void {
-    session.cancelIdle = this.#options.clock.after(sessionIdleMs, () => this.#endUnwatched(session));
+  #closeWhenIdle(session: Session): void {
+    session.cancelIdle = this.#options.clock.after(sessionIdleMs, () => this.#closeInBackground(session));
   }
 
   /** Closes a view without waiting. If that fails, the store closes it later. */
-  #endUnwatched(session: Session): void {
-    this.#end(session).catch(() => undefined);
+  #closeInBackground(session: Session): void {
+    this.#closeSession(session).catch(() => undefined);
   }
 
-  async #end(session: Session): Promise<void> {
+  async #closeSession(session: Session): Promise<void> {
     session.cancelIdle();
     if (!this.#sessions.delete(session.id)) return;
     await session.view.close();
@@ -161,18 +161,18 @@ async function readChunk(
   const { id, view, term } = session;
   const applied = (session.applied ??= readMeta(view).applied.index);
   const end = held.at(-1)?.through;
-  const before = end === undefined ? everyRow.before : keyAfter(end);
-  const wanted = new WantedRows(held);
+  const before = end === undefined ? allRowsRange.before : keyAfter(end);
+  const diff = new RowDiff(held);
   const chunk = (through: Uint8Array | undefined, last: boolean): SnapshotChunk => {
-    return { session: id, applied, term, ...wanted.end(), through, last };
+    return { session: id, applied, term, ...diff.finish(), through, last };
   };
   for (let from = start; ; ) {
     const page = await view.range({ from, before, limit: pageRows });
     const isEnd = page.length < pageRows;
     const through = page.at(-1)?.key;
     for (const { key, value } of page) {
-      wanted.add({ key, value });
-      if (wanted.sizeBytes >= chunkBytes) return chunk(key, end === undefined && isEnd && key === through);
+      diff.add({ key, value });
+      if (diff.sizeBytes >= chunkBytes) return chunk(key, end === undefined && isEnd && key === through);
     }
     if (through === undefined || isEnd) return chunk(end ?? through, end === undefined);
     from = keyAfter(through);
@@ -180,60 +180,64 @@ async function readChunk(
 }
 
 /** Tells which rows a peer lacks that has some ranges of an older catalog, or another one's. */
-class WantedRows {
-  readonly #held: readonly HeldRange[];
+class RowDiff {
+  readonly #peerRanges: readonly HeldRange[];
   readonly #rows: Row[] = [];
-  readonly #same: number[] = [];
+  readonly #matchingRanges: number[] = [];
   /** The rows of the range that is being read. */
-  #open: Row[] = [];
-  #openBytes = 0;
+  #rangeRows: Row[] = [];
+  #rangeBytes = 0;
   #sentBytes = 0;
-  #at = 0;
+  #rangeIndex = 0;
 
   constructor(held: readonly HeldRange[]) {
-    this.#held = held;
+    this.#peerRanges = held;
   }
 
   /** Of the rows to send so far. Those of a range that may be the same do not count, unless it has grown by far. */
   get sizeBytes(): number {
-    const isInRange = this.#at < this.#held.length && this.#openBytes < mostOpenBytes;
-    return this.#sentBytes + (isInRange ? 0 : this.#openBytes);
+    const isInRange = this.#rangeIndex < this.#peerRanges.length && this.#rangeBytes < maxRangeBytes;
+    return this.#sentBytes + (isInRange ? 0 : this.#rangeBytes);
   }
 
   add(row: Row): void {
-    for (let range = this.#held[this.#at]; range !== undefined; range = this.#held[this.#at]) {
+    for (
+      let range = this.#peerRanges[this.#rangeIndex];
+      range !== undefined;
+      range = this.#peerRanges[this.#rangeIndex]
+    ) {
       if (Buffer.compare(row.key, range.through) <= 0) break;
-      this.#close(range);
+      this.#finishRange(range);
     }
-    this.#open.push(row);
-    this.#openBytes += row.key.length + row.value.length;
+    this.#rangeRows.push(row);
+    this.#rangeBytes += row.key.length + row.value.length;
   }
 
   /** A range that was not read to its end counts as another one. */
-  end(): Pick<SnapshotChunk, "rows" | "same"> {
-    const range = this.#held[this.#at];
-    if (range !== undefined) this.#close(range);
-    return { rows: [...this.#rows, ...this.#open], same: this.#same };
+  finish(): Pick<SnapshotChunk, "rows" | "same"> {
+    const range = this.#peerRanges[this.#rangeIndex];
+    if (range !== undefined) this.#finishRange(range);
+    return { rows: [...this.#rows, ...this.#rangeRows], same: this.#matchingRanges };
   }
 
-  #close({ digest }: HeldRange): void {
+  #finishRange({ digest }: HeldRange): void {
     const read = new DigestAccumulator();
-    for (const { key, value } of this.#open) read.add(key, value);
-    if (digestHex(read.value) === digest) this.#same.push(this.#at);
+    for (const { key, value } of this.#rangeRows) read.add(key, value);
+    if (digestHex(read.value) === digest) this.#matchingRanges.push(this.#rangeIndex);
     else {
-      this.#rows.push(...this.#open);
-      this.#sentBytes += this.#openBytes;
+      this.#rows.push(...this.#rangeRows);
+      this.#sentBytes += this.#rangeBytes;
     }
-    this.#open = [];
-    this.#openBytes = 0;
-    this.#at += 1;
+    this.#rangeRows = [];
+    this.#rangeBytes = 0;
+    this.#rangeIndex += 1;
   }
 }
 
-const mostOpenBytes = 64 << 10;
+const maxRangeBytes = 64 << 10;
 const maxSessions = 2;
 /** A session is kept for so long after it was last asked for. */
 const sessionIdleMs = 60_000;
 
 /** A session unused for this long may be given up for another one. */
-const quietMs = 5_000;
+const evictableAfterMs = 5_000;

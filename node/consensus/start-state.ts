@@ -17,8 +17,8 @@ export type StartState = Pick<
   | "lastIndex"
   | "applied"
   | "commitIndex"
-  | "lostPromises"
-  | "promised"
+  | "lostAcks"
+  | "acknowledged"
 >;
 
 /** Whether the log continues the catalog without a gap; otherwise the catalog must be installed from a peer first. */
@@ -29,23 +29,23 @@ export function catalogReachesLog(catalog: CatalogStore, log: LogStore): boolean
 /** Reads the state on disk, and resets a log that ends before the catalog's last entry, or contradicts it. */
 export async function readStartState(catalog: CatalogStore, log: LogStore): Promise<StartState> {
   const { applied, configuration } = readMeta(catalog);
-  const { lostPromises, promised, base, termRuns, lastIndex, commitIndex } = log.recovered;
+  const { lostAcks, promised: acknowledged, base, termRuns, lastIndex, commitIndex } = log.recovered;
   // Otherwise the entries between them are lost.
   invariant(base.index <= applied.index, () => `log base ${base.index} after applied ${applied.index}`);
-  const hardState = await inTermOf(applied, log);
-  if (!holds(log, applied)) {
+  const hardState = await raiseTermTo(applied, log);
+  if (!logContains(log, applied)) {
     // Applied entries are committed, so a log without them is older or damaged, and the catalog covers all of it.
     await log.reset(applied);
     const empty = { logBase: applied, termRuns: [], entries: [], lastIndex: applied.index, commitIndex: applied.index };
-    return { hardState, configuration, applied: applied.index, lostPromises, promised, ...empty };
+    return { hardState, configuration, applied: applied.index, lostAcks, acknowledged, ...empty };
   }
   const entries = await readEntries(log, logIndex(applied.index + 1), lastIndex);
   return {
     hardState,
     configuration,
     applied: applied.index,
-    lostPromises,
-    promised,
+    lostAcks,
+    acknowledged,
     logBase: base,
     termRuns,
     entries,
@@ -58,7 +58,7 @@ export async function readStartState(catalog: CatalogStore, log: LogStore): Prom
  * A log may not end in a later term than its node's, but a catalog that a peer has just sent may: then the term is
  * raised.
  */
-async function inTermOf({ term }: LogPosition, log: LogStore): Promise<HardState> {
+async function raiseTermTo({ term }: LogPosition, log: LogStore): Promise<HardState> {
   const { hardState } = log.recovered;
   if (term <= hardState.term) return hardState;
   const raised = { term, votedFor: undefined };
@@ -66,7 +66,7 @@ async function inTermOf({ term }: LogPosition, log: LogStore): Promise<HardState
   return raised;
 }
 
-function holds(log: LogStore, position: LogPosition): boolean {
+function logContains(log: LogStore, position: LogPosition): boolean {
   const { base, termRuns, lastIndex } = log.recovered;
   if (position.index === base.index) return position.term === base.term;
   if (position.index > lastIndex) return false;

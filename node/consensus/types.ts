@@ -4,24 +4,24 @@ import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, Task
 import type { NodeStatus } from "../peers/status.ts";
 import type { Configuration, RaftStatus } from "../raft/types.ts";
 import type { FileWatch } from "./file-watch.ts";
-import type { OwnStart } from "./own-start.ts";
+import type { StartCounter } from "./own-start.ts";
 
 /** The request that a command is for. */
-export interface Asker {
+export interface Requester {
   /**
    * Whether its client has left. A command that was not sent by then is dropped: the client may have asked another node
    * since.
    */
-  readonly hasLeft?: (() => boolean) | undefined;
+  readonly isAborted?: (() => boolean) | undefined;
   /** The same for every repetition of a request, which counts once; left out: it is not repeated. */
   readonly id?: CommandId | undefined;
 }
 
 /** A command with its request, which is not written into the log. */
-export type Order = Command & { readonly asker?: Asker | undefined };
+export type ProposalRequest = Command & { readonly requester?: Requester | undefined };
 
 /** The outcome of a command, or the error that `propose` would throw. */
-export type Settled = Outcome | DepositoError;
+export type ProposalResult = Outcome | DepositoError;
 
 /** The replicated catalog, as the depot uses it. */
 export interface Replication {
@@ -31,9 +31,9 @@ export interface Replication {
    *   `too-many-requests` when too many wait already: it never happens; `upload-aborted` when the asker went away first: likewise;
    *   `invalid-request` when the command is beyond the limits of the codec.
    */
-  propose(order: Order): Promise<Outcome>;
+  propose(proposal: ProposalRequest): Promise<Outcome>;
   /** The same for independent commands, each an entry of its own, with one promise for all. The results are in their order. */
-  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]>;
+  proposeAll(proposals: readonly ProposalRequest[]): Promise<readonly ProposalResult[]>;
   /**
    * After it resolves, `catalog` shows every write acknowledged before it was called (ReadIndex, Raft §6.4).
    * @throws {DepositoError} `no-quorum`, `too-many-requests`
@@ -43,8 +43,8 @@ export interface Replication {
   readonly catalog: CatalogReader;
   readonly applied: LogIndex;
   /** Names this node's present membership in commands: the log entry that added it. */
-  readonly life: LogIndex;
-  readonly ownStart: OwnStart;
+  readonly epoch: LogIndex;
+  readonly startCounter: StartCounter;
   /** Reports changed records after each apply. */
   readonly files: Pick<FileWatch, "watch" | "watchAll">;
   totals(): CatalogTotals;
@@ -55,15 +55,15 @@ export interface Replication {
   /** Asks the leader to hand leadership to `to`; the request may be lost. */
   transferLeadership(to: NodeId): void;
   /** Calls `listener` after leadership, members or configuration changed here; the result stops it. */
-  onGroupChange(listener: () => void): () => void;
+  onClusterChange(listener: () => void): () => void;
   /** Resolves once this node has applied what the leader had committed when it joined. */
   readonly caughtUp: Promise<void>;
   /** Whether this node has applied what the leader had committed when it joined; the reasons when not. */
   readiness(): { readonly ready: boolean; readonly reasons: readonly string[] };
   /** What only an operator can mend in this group, and how; undefined where no such thing is known. */
-  trouble(): string | undefined;
+  operatorAlert(): string | undefined;
   /** Calls `listener` after each apply with this node's new tasks, if there are any. The result stops it. */
-  onOwnTasks(listener: (rows: readonly TaskRow[]) => void): () => void;
+  onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void;
 }
 
 /** The last status of every node. */

@@ -6,35 +6,35 @@ import type { CatalogStore } from "../storage/types.ts";
  * The catalog, which reports every read that meets damage or a failed disk. It is not enough that the request fails:
  * the whole catalog must be installed anew from a peer, or the node must end.
  */
-export function watchCatalog(store: CatalogStore, onDamaged: (error: unknown) => void): CatalogStore {
-  const tell = tellTo(onDamaged);
+export function withDamageGuard(store: CatalogStore, onDamaged: (error: unknown) => void): CatalogStore {
+  const reportAndThrow = damageReporter(onDamaged);
   return {
-    ...watchReader(store, onDamaged),
+    ...guardReader(store, onDamaged),
     commands: store.commands,
     put: (writes) => store.put(writes),
     write: (writes, options) => store.write(writes, options),
     async snapshot() {
-      const snapshot = await store.snapshot().catch(tell);
-      return { ...watchReader(snapshot, onDamaged), close: () => snapshot.close() };
+      const snapshot = await store.snapshot().catch(reportAndThrow);
+      return { ...guardReader(snapshot, onDamaged), close: () => snapshot.close() };
     },
   };
 }
 
-function watchReader(reader: CatalogReader, onDamaged: (error: unknown) => void): CatalogReader {
-  const tell = tellTo(onDamaged);
+function guardReader(reader: CatalogReader, onDamaged: (error: unknown) => void): CatalogReader {
+  const reportAndThrow = damageReporter(onDamaged);
   return {
     get(key, text) {
       try {
         return reader.get(key, text);
       } catch (error) {
-        return tell(error);
+        return reportAndThrow(error);
       }
     },
-    range: (bounds) => reader.range(bounds).catch(tell),
+    range: (bounds) => reader.range(bounds).catch(reportAndThrow),
   };
 }
 
-function tellTo(onDamaged: (error: unknown) => void): (error: unknown) => never {
+function damageReporter(onDamaged: (error: unknown) => void): (error: unknown) => never {
   return (error) => {
     if (hasCode(error, "catalog-damaged") || hasCode(error, "storage-failed")) onDamaged(error);
     throw error;

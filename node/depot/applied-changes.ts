@@ -2,10 +2,10 @@
 import type { BlobId, Version } from "../base/ids.ts";
 import type { KeyId } from "../catalog/access-keys.ts";
 import { originOf } from "../catalog/file-changes.ts";
-import { isHidden, nameBefore, versionIn } from "../catalog/names.ts";
+import { isHidden, originalName, versionInName } from "../catalog/names.ts";
 import type { Command, CommandOf, FileCommand, FileRecord, Outcome, RemovedEntry } from "../catalog/types.ts";
 
-export interface Change {
+export interface AuditChange {
   readonly change:
     | "deposit"
     | "edit"
@@ -34,14 +34,14 @@ export interface Change {
 }
 
 /** `isCertain` is false where the outcome of the command was not seen: it may have been applied or not. */
-export type ChangeListener = (change: Change, isCertain: boolean) => void;
+export type ChangeListener = (change: AuditChange, isCertain: boolean) => void;
 
 /** What the command has changed; with no outcome, what it may have changed. */
-export function changesOf(command: Command, outcome: Outcome | undefined): readonly Change[] {
+export function changesOf(command: Command, outcome: Outcome | undefined): readonly AuditChange[] {
   if (outcome?.type === "refused" || outcome?.type === "bytes-needed") return [];
   if (command.type === "batch") {
     const results = outcome?.type === "batch" ? outcome.results : [];
-    return command.commands.flatMap((each, at) => changesOf(each, results[at]?.outcome));
+    return command.commands.flatMap((inner, at) => changesOf(inner, results[at]?.outcome));
   }
   if (command.type === "remove-entry")
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
@@ -52,7 +52,7 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
   return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);
 }
 
-function folderChanges(command: Command): readonly Change[] {
+function folderChanges(command: Command): readonly AuditChange[] {
   const { type } = command;
   if (type === "set-rules" || type === "set-publication") return [{ change: type, folder: command.folder }];
   if (type === "set-bucket-rules") return [{ change: "set-rules", folder: command.folder }];
@@ -68,11 +68,11 @@ function folderChanges(command: Command): readonly Change[] {
 function entryChanges(
   { name, entry }: CommandOf<"remove-entry">,
   entries: RemovedEntry | undefined,
-): readonly Change[] {
+): readonly AuditChange[] {
   if (entry.type === "moved") return [];
   const { removed, current } = entries ?? {};
   const change = entry.type === "marker" ? "delete-marker" : "delete-version";
-  const deleted: Change = { change, name, version: entry.position, versionId: versionIdOf(removed) };
+  const deleted: AuditChange = { change, name, version: entry.position, versionId: versionIdOf(removed) };
   if (current === undefined) return [deleted];
   return [deleted, { change: "restore", name, version: originOf(current).version, versionId: versionIdOf(current) }];
 }
@@ -84,18 +84,18 @@ function versionIdOf(record: FileRecord | undefined): BlobId | undefined {
 function fileChanges(
   command: Exclude<FileCommand, { type: "remove-entry" }>,
   record: FileRecord | undefined,
-): readonly Change[] {
-  const name = nameBefore(command.name) ?? command.name;
+): readonly AuditChange[] {
+  const name = originalName(command.name) ?? command.name;
   // The parts of unfinished uploads are no files to their client.
   if (isHidden(name)) return [];
   const isNoncurrent = name !== command.name;
-  const version = isNoncurrent ? versionIn(command.name) : record && originOf(record).version;
+  const version = isNoncurrent ? versionInName(command.name) : record && originOf(record).version;
   const ids = { version, versionId: versionIdOf(record) };
   switch (command.type) {
     case "deposit":
       return [{ change: "deposit", name, ...ids }];
     case "remove":
-      return isNoncurrent || command.isForGood === true
+      return isNoncurrent || command.isPermanent === true
         ? [{ change: "delete-version", name, version, versionId: command.blobId }]
         : [{ change: "delete", name }];
     case "restore":

@@ -1,39 +1,39 @@
-import { pause } from "../base/aborting.ts";
+import { sleep } from "../base/aborting.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, NodeId } from "../base/ids.ts";
 import type { FileRecord } from "../catalog/types.ts";
 import { checkReplica } from "../upkeep/replica-check.ts";
 import { presentSources } from "../upkeep/sources.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 
-export type HolderOptions = Pick<
-  DepotOptions,
+export type ProbeOptions = Pick<
+  ServiceOptions,
   "self" | "replication" | "gossip" | "holder" | "peers" | "clock" | "logger"
 >;
 
 /** How long a client waits for the answer: receiving its bytes again takes no longer. */
-const patienceMs = 2000;
+const timeoutMs = 2000;
 /** A replica up to this size is verified whole, a larger one by its first block. */
 const smallBytes = 64 * 1024;
 
 /** Whether a node proves by a read that it has the bytes of a file, as the record says. False when none answers in time. */
-export async function isAtHand(options: HolderOptions, record: FileRecord): Promise<boolean> {
-  const asking = new AbortController();
-  const late = new DepositoError("peer-unreachable", `no holder answered within ${patienceMs} ms`);
-  void pause(options.clock, patienceMs, asking.signal).then(() => asking.abort(late));
+export async function hasReadableReplica(options: ProbeOptions, record: FileRecord): Promise<boolean> {
+  const probe = new AbortController();
+  const timeoutError = new DepositoError("peer-unreachable", `no holder answered within ${timeoutMs} ms`);
+  void sleep(options.clock, timeoutMs, probe.signal).then(() => probe.abort(timeoutError));
   try {
     for (const node of presentSources(options, record)) {
-      if (await hasBytes(options, node, record, asking.signal)) return true;
-      if (asking.signal.aborted) return false;
+      if (await probeReplica(options, node, record, probe.signal)) return true;
+      if (probe.signal.aborted) return false;
     }
     return false;
   } finally {
-    asking.abort(late);
+    probe.abort(timeoutError);
   }
 }
 
-async function hasBytes(
-  { self, holder, peers, logger }: HolderOptions,
+async function probeReplica(
+  { self, holder, peers, logger }: ProbeOptions,
   node: NodeId,
   { blob }: FileRecord,
   signal: AbortSignal,

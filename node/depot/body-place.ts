@@ -1,20 +1,20 @@
 import type { Clock } from "../base/clock.ts";
-import type { Room } from "../base/room.ts";
-import type { Asked } from "./types.ts";
+import type { Semaphore } from "../base/room.ts";
+import type { RequestContext } from "./types.ts";
 
 /** Pieces have 32 KiB or more, so most bodies need one turn. */
-const piecesPerTurn = 32;
+const piecesPerTicket = 32;
 /** Two pieces of up to 256 KiB: one being gathered, and one being sent. */
-const turnBytes = 512 * 1024;
+const permitBytes = 512 * 1024;
 /**
  * A client that sends nothing for so long, and in so many turns of the event loop, is slower than this node, which in
  * as many turns reads a piece of each body that has a place.
  */
-const patienceMs = 20;
-const patienceTurns = 4;
+const idleMs = 20;
+const idleTicks = 4;
 
-export interface BodyPlaceOptions extends Pick<Asked, "whenLeft" | "hasSent"> {
-  readonly places: Room;
+export interface BodyPermitOptions extends Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
+  readonly semaphore: Semaphore;
   readonly clock: Clock;
   readonly owner: string;
 }
@@ -29,69 +29,70 @@ export interface BodyPlaceOptions extends Pick<Asked, "whenLeft" | "hasSent"> {
  * Few bodies share the node's speed, so these are soon complete. Slow clients take no place from others. A client with less
  * under way than others gets a place between two pieces of their bodies.
  */
-export class BodyPlace {
-  readonly #options: BodyPlaceOptions;
-  #leave: (() => void) | undefined;
-  #endPause: (() => void) | undefined;
-  #turn = 0;
-  #leftPieces = 0;
+export class BodyPermit {
+  readonly #options: BodyPermitOptions;
+  #release: (() => void) | undefined;
+  #cancelIdleWatch: (() => void) | undefined;
+  #ticket = 0;
+  #remainingPieces = 0;
 
-  constructor(options: BodyPlaceOptions) {
+  constructor(options: BodyPermitOptions) {
     this.#options = options;
   }
 
   /** Whether others wait for a place. */
-  get isWanted(): boolean {
-    return this.#options.places.isScarce;
+  get isContended(): boolean {
+    return this.#options.semaphore.hasWaiters;
   }
 
   /** Resolves when it has a place for the next piece. @throws {DepositoError} `upload-aborted`: its client has left before. */
-  async enter(): Promise<void> {
-    const { places, owner, whenLeft } = this.#options;
-    this.#endPause?.();
-    if (this.#leftPieces === 0) {
-      this.leave();
-      this.#turn = places.newTurn();
-      this.#leftPieces = piecesPerTurn;
-    } else if (places.isOwedBy(owner, turnBytes)) this.leave();
-    this.#leftPieces -= 1;
-    if (this.#leave === undefined) this.#leave = await places.enter(owner, turnBytes, { turn: this.#turn, whenLeft });
-    else places.noteProgress();
+  async acquire(): Promise<void> {
+    const { semaphore, owner, onAbort } = this.#options;
+    this.#cancelIdleWatch?.();
+    if (this.#remainingPieces === 0) {
+      this.release();
+      this.#ticket = semaphore.newTicket();
+      this.#remainingPieces = piecesPerTicket;
+    } else if (semaphore.shouldYield(owner, permitBytes)) this.release();
+    this.#remainingPieces -= 1;
+    if (this.#release === undefined)
+      this.#release = await semaphore.acquire(owner, permitBytes, { ticket: this.#ticket, onAbort });
+    else semaphore.noteProgress();
   }
 
   /** The same for the end of a body, which needs no further turn. */
-  async enterToEnd(): Promise<void> {
-    this.#leftPieces = Math.max(1, this.#leftPieces);
-    await this.enter();
+  async acquireForCommit(): Promise<void> {
+    this.#remainingPieces = Math.max(1, this.#remainingPieces);
+    await this.acquire();
   }
 
   /** Called while the next piece is awaited; if the client is slow, others get the place. */
-  pause(): void {
-    const { clock, hasSent } = this.#options;
-    if (this.#leave === undefined) return;
-    if (!this.isWanted) return this.leave();
-    let isOver = false;
+  releaseIfIdle(): void {
+    const { clock, hasUnreadBytes } = this.#options;
+    if (this.#release === undefined) return;
+    if (!this.isContended) return this.release();
+    let isCancelled = false;
     let cancel = (): void => undefined;
-    const look = (leftTurns: number): void => {
-      if (isOver) return;
-      if (hasSent?.() === true) wait();
-      else if (leftTurns > 0) clock.soon(() => look(leftTurns - 1));
-      else this.leave();
+    const poll = (remainingTicks: number): void => {
+      if (isCancelled) return;
+      if (hasUnreadBytes?.() === true) wait();
+      else if (remainingTicks > 0) clock.defer(() => poll(remainingTicks - 1));
+      else this.release();
     };
     const wait = (): void => {
-      cancel = clock.after(patienceMs, () => look(patienceTurns));
+      cancel = clock.after(idleMs, () => poll(idleTicks));
     };
     wait();
-    this.#endPause = () => {
-      isOver = true;
+    this.#cancelIdleWatch = () => {
+      isCancelled = true;
       cancel();
     };
   }
 
   /** May be called twice. */
-  leave(): void {
-    this.#endPause?.();
-    this.#leave?.();
-    this.#leave = undefined;
+  release(): void {
+    this.#cancelIdleWatch?.();
+    this.#release?.();
+    this.#release = undefined;
   }
 }

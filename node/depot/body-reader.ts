@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
 import { DepositoError } from "../base/errors.ts";
-import { type BodyHash, hashBeside, hashHere } from "../base/hash-thread.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../base/hash-thread.ts";
 import type { Sha256 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { TextCheck } from "../base/media-type.ts";
-import { passed, passing } from "../base/passing-bytes.ts";
+import { TextDetector } from "../base/media-type.ts";
+import { freeTransient, markTransient } from "../base/passing-bytes.ts";
 import type { DelegatedDigests } from "./file-requests.ts";
 import type { DepositRequest } from "./types.ts";
 
@@ -18,13 +18,13 @@ export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 
 /** A body that may have this size is hashed beside the event loop; for less, the way there costs more than it saves. */
 const largeBytes = 1024 * 1024;
 /** So many chunks are joined to one, since a slow client may send one byte in each. */
-const mostChunks = 64;
+const maxChunks = 64;
 
 /** What a client has declared about its body. */
-type Announced = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "terms">;
+type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
 
 /** Facts of a body that was read to its end. */
-export interface ReceivedFacts {
+export interface BodyInfo {
   readonly sizeBytes: number;
   readonly sha256: Sha256;
 }
@@ -35,29 +35,29 @@ export interface ReceivedFacts {
  * itself.
  */
 export class BodyReader {
-  readonly #announced: Announced;
+  readonly #declared: DeclaredBody;
   readonly #maxFileBytes: number;
   readonly #chunks: AsyncIterator<Uint8Array>;
   /** Only where no type was given. */
-  readonly #text: TextCheck | undefined;
+  readonly #text: TextDetector | undefined;
   /** The hash of a body that is passed on in pieces; a body that is taken whole is hashed at once. */
   #hash: BodyHash | undefined;
   #delegated: DelegatedDigests | undefined;
   /** Chunks that were read and not passed on yet. */
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
   #sizeBytes = 0;
   #ended = false;
-  #facts: ReceivedFacts | undefined;
+  #info: BodyInfo | undefined;
   #whole: Uint8Array | undefined;
-  #refuse: (facts: ReceivedFacts) => void = () => undefined;
+  #validate: (info: BodyInfo) => void = () => undefined;
   #limit: { readonly bytes: number; readonly error: () => DepositoError } | undefined;
 
-  constructor(announced: Announced, maxFileBytes: number) {
-    this.#announced = announced;
+  constructor(declared: DeclaredBody, maxFileBytes: number) {
+    this.#declared = declared;
     this.#maxFileBytes = maxFileBytes;
-    this.#chunks = announced.body[Symbol.asyncIterator]();
-    this.#text = announced.terms.contentType === undefined ? new TextCheck() : undefined;
+    this.#chunks = declared.body[Symbol.asyncIterator]();
+    this.#text = declared.metadata.contentType === undefined ? new TextDetector() : undefined;
   }
 
   /** A body that grows beyond `bytes` ends with that error. */
@@ -65,55 +65,55 @@ export class BodyReader {
     this.#limit = { bytes, error };
   }
 
-  /** What `refuse` throws once the facts are known ends the body with that error, as a wrong digest does. */
-  mustPass(refuse: (facts: ReceivedFacts) => void): void {
-    this.#refuse = refuse;
-    if (this.#facts !== undefined) refuse(this.#facts);
+  /** What `validate` throws once the facts are known ends the body with that error, as a wrong digest does. */
+  validateWith(validate: (info: BodyInfo) => void): void {
+    this.#validate = validate;
+    if (this.#info !== undefined) validate(this.#info);
   }
 
   /** Whether its declared size is at most `smallBytes`. */
   get isSmall(): boolean {
-    const { declaredBytes } = this.#announced;
+    const { declaredBytes } = this.#declared;
     return declaredBytes !== undefined && declaredBytes <= smallBytes;
   }
 
-  /** As `whole`, for a small body that needs no waiting; else undefined. */
-  arrived(): Uint8Array | undefined {
+  /** As `readAll`, for a small body that needs no waiting; else undefined. */
+  readIfBuffered(): Uint8Array | undefined {
     if (this.#whole !== undefined || this.#sizeBytes > 0 || !this.isSmall) return this.#whole;
-    const bytes = this.#announced.body.takeArrived?.();
+    const bytes = this.#declared.body.takeBuffered?.();
     if (bytes === undefined) return undefined;
     this.#add(bytes);
     this.#end();
-    return this.#joined();
+    return this.#joinAll();
   }
 
   /**
    * The whole body if it ends within `maxBytes`, each time it is asked for; else undefined, and `next` begins at its start all
    * the same.
    */
-  async whole(maxBytes: number): Promise<Uint8Array | undefined> {
+  async readAll(maxBytes: number): Promise<Uint8Array | undefined> {
     if (this.#whole !== undefined) return this.#whole;
-    while (!this.#ended && this.#sizeBytes <= maxBytes) await this.#take();
-    return this.#ended && this.#sizeBytes <= maxBytes ? this.#joined() : undefined;
+    while (!this.#ended && this.#sizeBytes <= maxBytes) await this.#readChunk();
+    return this.#ended && this.#sizeBytes <= maxBytes ? this.#joinAll() : undefined;
   }
 
-  #joined(): Uint8Array {
-    const chunks = this.#takeWaiting();
+  #joinAll(): Uint8Array {
+    const chunks = this.#takeBuffered();
     const [only] = chunks;
     const bytes = chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks);
-    if (bytes !== only) passed(chunks);
+    if (bytes !== only) freeTransient(chunks);
     this.#finish(hash("sha256", bytes) as Sha256);
     this.#whole = bytes;
     return bytes;
   }
 
   /**
-   * The next piece, of `wantedBytes` or more unless it is the last or the chunks are tiny. Undefined after the last, when `facts`
+   * The next piece, of `wantedBytes` or more unless it is the last or the chunks are tiny. Undefined after the last, when `info`
    * is known.
    */
   async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
     this.#hash ??= this.#startHash();
-    while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#take();
+    while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#readChunk();
     const chunks = this.#takePiece();
     await this.#hash.add(chunks);
     if (chunks.length > 0) return chunks;
@@ -124,15 +124,15 @@ export class BodyReader {
   }
 
   /** Reads what is left without keeping it. */
-  async skip(): Promise<ReceivedFacts> {
-    while (this.#facts === undefined) passed((await this.next(() => pieceBytes.small)) ?? []);
-    return this.facts;
+  async drain(): Promise<BodyInfo> {
+    while (this.#info === undefined) freeTransient((await this.next(() => pieceBytes.small)) ?? []);
+    return this.info;
   }
 
   /** Size and digest, once the body was read to its end. */
-  get facts(): ReceivedFacts {
-    invariant(this.#facts !== undefined, () => `facts of a body after ${this.#sizeBytes} bytes, before its end`);
-    return this.#facts;
+  get info(): BodyInfo {
+    invariant(this.#info !== undefined, () => `facts of a body after ${this.#sizeBytes} bytes, before its end`);
+    return this.#info;
   }
 
   /** Whether it is text in UTF-8; undefined before its end, and where its type was given. */
@@ -147,67 +147,67 @@ export class BodyReader {
   }
 
   #startHash(): BodyHash {
-    const { body, declaredBytes = this.#maxFileBytes } = this.#announced;
+    const { body, declaredBytes = this.#maxFileBytes } = this.#declared;
     const isUnread = this.#sizeBytes === 0 && !this.#ended;
     if (isUnread) this.#delegated = body.delegateDigests?.();
-    return (declaredBytes < largeBytes ? hashHere : hashBeside)(this.#delegated?.algorithms);
+    return (declaredBytes < largeBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms);
   }
 
-  async #take(): Promise<void> {
+  async #readChunk(): Promise<void> {
     const taken = await this.#chunks.next();
     if (taken.done === true) this.#end();
     else this.#add(taken.value);
   }
 
   #end(): void {
-    const { declaredBytes } = this.#announced;
+    const { declaredBytes } = this.#declared;
     this.#ended = true;
     if (declaredBytes !== undefined && this.#sizeBytes < declaredBytes) throw this.#sizeMismatch(declaredBytes);
   }
 
   #add(chunk: Uint8Array): void {
-    const { declaredBytes } = this.#announced;
+    const { declaredBytes } = this.#declared;
     if (chunk.length === 0) return;
     this.#sizeBytes += chunk.length;
     if (this.#sizeBytes > this.#maxFileBytes) throw tooLarge(this.#maxFileBytes);
     if (this.#limit !== undefined && this.#sizeBytes > this.#limit.bytes) throw this.#limit.error();
     if (declaredBytes !== undefined && this.#sizeBytes > declaredBytes) throw this.#sizeMismatch(declaredBytes);
     this.#text?.update(chunk);
-    this.#waiting.push(chunk);
-    if (this.#waiting.length === mostChunks) this.#waiting = [Buffer.concat(this.#waiting)];
-    this.#waitingBytes += chunk.length;
+    this.#buffered.push(chunk);
+    if (this.#buffered.length === maxChunks) this.#buffered = [Buffer.concat(this.#buffered)];
+    this.#bufferedBytes += chunk.length;
   }
 
   /** A piece of many chunks ends before they are joined, which would copy all of it again and again. */
   #hasPiece(wantedBytes: number): boolean {
-    return this.#waitingBytes >= (this.#waiting.length < mostChunks - 1 ? wantedBytes : pieceBytes.small);
+    return this.#bufferedBytes >= (this.#buffered.length < maxChunks - 1 ? wantedBytes : pieceBytes.small);
   }
 
   /** A large piece is one buffer, which the own disk takes without another copy. */
   #takePiece(): readonly Uint8Array[] {
-    const isLarge = this.#waitingBytes >= pieceBytes.medium;
-    const chunks = this.#takeWaiting();
+    const isLarge = this.#bufferedBytes >= pieceBytes.medium;
+    const chunks = this.#takeBuffered();
     if (!isLarge || chunks.length === 1) return chunks;
-    const piece = passing(Buffer.concat(chunks));
-    passed(chunks);
+    const piece = markTransient(Buffer.concat(chunks));
+    freeTransient(chunks);
     return [piece];
   }
 
-  #takeWaiting(): readonly Uint8Array[] {
-    const chunks = this.#waiting;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+  #takeBuffered(): readonly Uint8Array[] {
+    const chunks = this.#buffered;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     return chunks;
   }
 
   #finish(sha256: Sha256): void {
-    const { declaredSha256 } = this.#announced;
+    const { declaredSha256 } = this.#declared;
     if (declaredSha256 !== undefined && declaredSha256 !== sha256) {
       throw new DepositoError("digest-mismatch", `declared sha-256 ${declaredSha256}, but the body has ${sha256}`);
     }
-    const facts = { sizeBytes: this.#sizeBytes, sha256 };
-    this.#refuse(facts);
-    this.#facts = facts;
+    const info = { sizeBytes: this.#sizeBytes, sha256 };
+    this.#validate(info);
+    this.#info = info;
   }
 
   #sizeMismatch(declaredBytes: number): DepositoError {

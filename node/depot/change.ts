@@ -6,34 +6,34 @@
  *        └────────── read barrier, and once more ◄──┘
  */
 import { DepositoError, type ErrorCode, hasCode } from "../base/errors.ts";
-import { withoutNeedless } from "../catalog/attributes.ts";
-import { type FileTerms, hasTerms } from "../catalog/file-terms.ts";
-import { holdsAt } from "../catalog/level.ts";
+import { withoutUnsupported } from "../catalog/attributes.ts";
+import { type FileMetadata, matchesMetadata } from "../catalog/file-terms.ts";
+import { hasFeature } from "../catalog/level.ts";
 import { indexOfCommand } from "../catalog/recent-commands.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
 import { readLevel } from "../catalog/tables.ts";
 import type { CatalogView, CommandOf, Outcome, Preconditions } from "../catalog/types.ts";
-import type { Order, Replication, Settled } from "../consensus/types.ts";
-import { proposeReported } from "./propose.ts";
-import type { FormerAnswer } from "./request-commands.ts";
-import type { Asked } from "./types.ts";
+import type { ProposalRequest, ProposalResult, Replication } from "../consensus/types.ts";
+import { proposeAudited } from "./propose.ts";
+import type { StoredResponse } from "./request-commands.ts";
+import type { RequestContext } from "./types.ts";
 
 /** A change of one file, as it is written into the log. */
-type Change = CommandOf<"deposit" | "edit" | "remove" | "restore">;
-export type ChangeOrder = Change & Pick<Order, "asker">;
-type AskedChange = Asked & { readonly preconditions: Preconditions };
+type ChangeCommand = CommandOf<"deposit" | "edit" | "remove" | "restore">;
+export type ChangeProposal = ChangeCommand & Pick<ProposalRequest, "requester">;
+type ChangeContext = RequestContext & { readonly preconditions: Preconditions };
 /** The answer to a request that was carried out. */
-export type Done = Exclude<FormerAnswer, { readonly type: "refused" }>;
+export type StoredSuccess = Exclude<StoredResponse, { readonly type: "refused" }>;
 
 /** Whether a request may rely on this node's catalog, which may be out of date until the read barrier is passed. */
-export class Sight {
-  #confirm: Asked["confirm"];
+export class ReadConsistency {
+  #confirm: RequestContext["confirm"];
 
-  constructor({ confirm }: Pick<Asked, "confirm">) {
+  constructor({ confirm }: Pick<RequestContext, "confirm">) {
     this.#confirm = confirm;
   }
 
-  get isCertain(): boolean {
+  get isFresh(): boolean {
     return this.#confirm === undefined;
   }
 
@@ -44,29 +44,29 @@ export class Sight {
   }
 
   /** The log has decided, so this node has applied everything that was acknowledged before the request came. */
-  decided(): void {
+  markFresh(): void {
     this.#confirm = undefined;
   }
 }
 
-export interface Steps<T> {
+export interface ChangeSteps<T> {
   /** Whether to pass the read barrier before the first attempt. */
   readonly needsBarrier?: boolean;
   /** The response to a retry of a request that was done; undefined if it has to be done again. */
-  readonly repeat: (stored: Done) => T | undefined | Promise<T | undefined>;
+  readonly replay: (stored: StoredSuccess) => T | undefined | Promise<T | undefined>;
   /** `stored`: set if it was done before. */
-  readonly act: (sight: Sight, stored: Done | undefined) => Promise<T>;
+  readonly attempt: (consistency: ReadConsistency, stored: StoredSuccess | undefined) => Promise<T>;
 }
 
 /** The log has decided another command of the request, so nothing was ordered here. */
-export class DecidedElsewhere extends DepositoError {
+export class DecidedElsewhereError extends DepositoError {
   constructor() {
     super("no-quorum", "another node has carried this request out: ask again");
   }
 }
 
 /** Refusals that a newer catalog may take back. */
-const refusals: readonly ErrorCode[] = [
+const staleRefusals: readonly ErrorCode[] = [
   "unauthenticated",
   "precondition-failed",
   "file-not-found",
@@ -76,107 +76,124 @@ const refusals: readonly ErrorCode[] = [
 ];
 
 /** Does a request, or answers a retry like the first attempt. @throws {DepositoError} what the steps throw, and a stored refusal */
-export async function change<T>(
+export async function runChange<T>(
   { catalog }: Pick<Replication, "catalog">,
-  asked: AskedChange,
-  { needsBarrier = false, repeat, act }: Steps<T>,
+  context: ChangeContext,
+  { needsBarrier = false, replay, attempt }: ChangeSteps<T>,
 ): Promise<T> {
-  const { commands } = asked;
-  const sight = new Sight(asked);
+  const { idempotency } = context;
+  const consistency = new ReadConsistency(context);
   // Older releases would store a refusal that came of a stale read, and the ids of a request depend on the cluster's level.
-  if (needsBarrier || (commands !== undefined && !holdsAt(readLevel(catalog), "wrong looks are no answers")))
-    await sight.confirm();
+  if (needsBarrier || (idempotency !== undefined && !hasFeature(readLevel(catalog), "retryStaleRefusals")))
+    await consistency.confirm();
   for (;;) {
-    const beganCertain = sight.isCertain;
+    const startedFresh = consistency.isFresh;
     try {
-      const stored = commands?.former(catalog) && (await storedResponse(catalog, asked, sight));
-      const known = stored && (await repeat(stored));
-      if (known !== undefined) return known;
+      const stored = idempotency?.storedResponse(catalog) && (await readStoredSuccess(catalog, context, consistency));
+      const replayed = stored && (await replay(stored));
+      if (replayed !== undefined) return replayed;
       try {
-        return await act(sight, stored);
+        return await attempt(consistency, stored);
       } catch (error) {
         // It may have been done all the same, here or through another node.
         const mayBeDone = hasCode(error, "no-quorum") || hasCode(error, "precondition-failed");
-        const since = mayBeDone && commands?.former(catalog) && (await storedResponse(catalog, asked, sight));
-        const answer = since ? await repeat(since) : undefined;
-        if (answer === undefined) throw error;
-        return answer;
+        const storedSince =
+          mayBeDone && idempotency?.storedResponse(catalog) && (await readStoredSuccess(catalog, context, consistency));
+        const response = storedSince ? await replay(storedSince) : undefined;
+        if (response === undefined) throw error;
+        return response;
       }
     } catch (error) {
-      const mayBeStale = error instanceof DecidedElsewhere || refusals.some((code) => hasCode(error, code));
+      const mayBeStale = error instanceof DecidedElsewhereError || staleRefusals.some((code) => hasCode(error, code));
       // A barrier on the way may have brought a stored response that the first read did not see.
-      const isFinal = commands === undefined ? sight.isCertain : beganCertain;
+      const isFinal = idempotency === undefined ? consistency.isFresh : startedFresh;
       if (isFinal || !mayBeStale) throw error;
     }
-    await sight.confirm();
+    await consistency.confirm();
   }
 }
 
 /** Reads it behind the read barrier. @throws {DepositoError} the stored refusal */
-async function storedResponse(
+async function readStoredSuccess(
   catalog: CatalogView,
-  { commands, preconditions }: AskedChange,
-  sight: Sight,
-): Promise<Done | undefined> {
-  await sight.confirm();
-  const answer = commands?.former(catalog);
-  if (answer?.type !== "refused") return answer;
+  { idempotency, preconditions }: ChangeContext,
+  consistency: ReadConsistency,
+): Promise<StoredSuccess | undefined> {
+  await consistency.confirm();
+  const response = idempotency?.storedResponse(catalog);
+  if (response?.type !== "refused") return response;
   // Only a condition that a coordinator added can have failed, and it did not get to its second attempt.
-  if (answer.code === "precondition-failed" && isUnconditional(preconditions)) return undefined;
-  throw refusalError(answer);
+  if (response.code === "precondition-failed" && isUnconditional(preconditions)) return undefined;
+  throw refusalError(response);
 }
 
 export function isUnconditional({ ifMatch, ifNoneMatch }: Preconditions): boolean {
   return ifMatch === undefined && ifNoneMatch === undefined;
 }
 
-/** Proposes the next command of a request. @throws {DepositoError} as `orderOf` and `outcomeOf` */
-export async function order(
+/** Proposes the next command of a request. @throws {DepositoError} as `buildProposal` and `checkOutcome` */
+export async function proposeChange(
   replication: Pick<Replication, "catalog" | "propose">,
-  command: Change,
-  asked: AskedChange,
-  sight: Sight,
+  command: ChangeCommand,
+  context: ChangeContext,
+  consistency: ReadConsistency,
 ): Promise<Outcome> {
-  const proposed = orderOf(replication.catalog, command, asked);
-  const outcome = await proposeReported(asked.grant.onChange, asked.batch ?? replication, proposed);
-  return outcomeOf(proposed, outcome, asked, sight);
+  const proposal = buildProposal(replication.catalog, command, context);
+  const outcome = await proposeAudited(context.grant.onChange, context.batch ?? replication, proposal);
+  return checkOutcome(proposal, outcome, context, consistency);
 }
 
 /**
  * The next command of a request, with its id and credentials.
  * @throws {DepositoError} `no-quorum` if the request was decided meanwhile, since the outcome of this command would never be seen.
  */
-export function orderOf(catalog: CatalogView, command: Change, { hasLeft, commands, grant }: AskedChange): ChangeOrder {
-  if (command.type === "deposit" && commands?.awaitsBytes === true) {
-    commands.bring(command.sha256);
-    if (commands.former(catalog) !== undefined) throw new DecidedElsewhere();
+export function buildProposal(
+  catalog: CatalogView,
+  command: ChangeCommand,
+  { isAborted, idempotency, grant }: ChangeContext,
+): ChangeProposal {
+  if (command.type === "deposit" && idempotency?.needsDigest === true) {
+    idempotency.setDigest(command.sha256);
+    if (idempotency.storedResponse(catalog) !== undefined) throw new DecidedElsewhereError();
   }
-  const id = commands?.next();
-  if (id !== undefined && indexOfCommand(catalog, id) !== undefined) throw new DecidedElsewhere();
-  const kept = id === undefined ? undefined : { keepsAnswer: true as const };
-  return { ...possibleAt(readLevel(catalog), command), ...kept, provenBy: grant.provenBy, asker: { hasLeft, id } };
+  const id = idempotency?.next();
+  if (id !== undefined && indexOfCommand(catalog, id) !== undefined) throw new DecidedElsewhereError();
+  const storeFlag = id === undefined ? undefined : { storesResponse: true as const };
+  return {
+    ...commandForLevel(readLevel(catalog), command),
+    ...storeFlag,
+    provenBy: grant.provenBy,
+    requester: { isAborted, id },
+  };
 }
 
 /** Takes the result of a proposal. @throws {DepositoError} its error; `no-quorum` if the outcome is another command's. */
-export function outcomeOf(proposed: ChangeOrder, result: Settled, asked: AskedChange, sight: Sight): Outcome {
+export function checkOutcome(
+  proposal: ChangeProposal,
+  result: ProposalResult,
+  context: ChangeContext,
+  consistency: ReadConsistency,
+): Outcome {
   if (result instanceof DepositoError) throw result;
   // A command with a given id may have been decided long ago, so its outcome says nothing about the present.
-  if (proposed.asker?.id === undefined && !isOutdated(result, asked.preconditions)) sight.decided();
-  if (!mayAnswer(result, proposed)) throw new DecidedElsewhere();
+  if (proposal.requester?.id === undefined && !isStaleRefusal(result, context.preconditions)) consistency.markFresh();
+  if (!matchesCommand(result, proposal)) throw new DecidedElsewhereError();
   return result;
 }
 
-function possibleAt(level: number, command: Change): Change {
-  return command.type === "remove" || command.type === "restore" ? command : possibleTerms(level, command);
+function commandForLevel(level: number, command: ChangeCommand): ChangeCommand {
+  return command.type === "remove" || command.type === "restore" ? command : metadataForLevel(level, command);
 }
 
 /** S3 takes away by one change all that it does not say, and names attributes for it that a group may not know yet. */
-export function possibleTerms<Terms extends FileTerms>(level: number, terms: Terms): Terms {
-  return terms.attributes === undefined ? terms : { ...terms, attributes: withoutNeedless(terms.attributes, level) };
+export function metadataForLevel<Metadata extends FileMetadata>(level: number, metadata: Metadata): Metadata {
+  return metadata.attributes === undefined
+    ? metadata
+    : { ...metadata, attributes: withoutUnsupported(metadata.attributes, level) };
 }
 
 /** Whether the log refused what this node took for granted: that the secret is valid, or what stands under the name. */
-function isOutdated(outcome: Outcome, preconditions: Preconditions): boolean {
+function isStaleRefusal(outcome: Outcome, preconditions: Preconditions): boolean {
   if (outcome.type !== "refused") return false;
   return (
     outcome.code === "unauthenticated" || (outcome.code === "precondition-failed" && isUnconditional(preconditions))
@@ -187,16 +204,16 @@ function isOutdated(outcome: Outcome, preconditions: Preconditions): boolean {
  * Whether the outcome fits the command. Two nodes may order different commands for one request: only the first is
  * decided, and both get its outcome.
  */
-function mayAnswer(outcome: Outcome, command: Change): boolean {
+function matchesCommand(outcome: Outcome, command: ChangeCommand): boolean {
   if (outcome.type === "edited")
-    return command.type === "restore" || (command.type === "edit" && hasTerms(outcome.record, command));
+    return command.type === "restore" || (command.type === "edit" && matchesMetadata(outcome.record, command));
   if (command.type !== "deposit") return true;
   if (outcome.type === "deposited")
-    return outcome.record.blob.sha256 === command.sha256 && hasTerms(outcome.record, command);
+    return outcome.record.blob.sha256 === command.sha256 && matchesMetadata(outcome.record, command);
   return outcome.type !== "bytes-needed" || command.blobId === undefined;
 }
 
 /** The error for a key that came with another request before. */
-export function otherRequest(what: string): DepositoError {
+export function idempotencyKeyReused(what: string): DepositoError {
   return new DepositoError("precondition-failed", `Idempotency-Key: ${what}; make a new key for this one`);
 }

@@ -2,31 +2,31 @@ import { DepositoError } from "../base/errors.ts";
 import type { ClientId } from "../base/ids.ts";
 import { decodeKeyId } from "../catalog/access-keys.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
-import { isClientId } from "../catalog/decide-client.ts";
+import { isClientIdTaken } from "../catalog/decide-client.ts";
 import { configuredBuckets, readPrefixes } from "../catalog/folders/lookup.ts";
 import { eventOfRow } from "../catalog/history/entries.ts";
 import { eventRange } from "../catalog/history/keys.ts";
-import { fileRange, provingKeyRange } from "../catalog/keys.ts";
+import { fileRange, keyBySecretRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
-import { hiddenMark } from "../catalog/names.ts";
+import { hiddenPrefix } from "../catalog/names.ts";
 import { type Row, readClient, readLevel } from "../catalog/tables.ts";
 import type { ClientRecord, Command, FileCommand } from "../catalog/types.ts";
-import { type PacedCatalog, pagesOfRows } from "../upkeep/holder/row-pages.ts";
+import { type ThrottledCatalog, throttledScan } from "../upkeep/holder/row-pages.ts";
 import type { ChangeListener } from "./applied-changes.ts";
 import { clientNotFound, editClient } from "./client-terms.ts";
 import { LockedFiles } from "./locked-files.ts";
-import type { DepotOptions } from "./options.ts";
-import { proposeReported } from "./propose.ts";
-import type { Asked } from "./types.ts";
+import type { ServiceOptions } from "./options.ts";
+import { proposeAudited } from "./propose.ts";
+import type { RequestContext } from "./types.ts";
 
-export interface ClientRemoval extends Pick<Asked, "hasLeft"> {
+export interface RemoveClientContext extends Pick<RequestContext, "isAborted"> {
   readonly onChange?: ChangeListener | undefined;
 }
 
 /** A request goes on for so long before it answers how much is left. */
-const longestMs = 2000;
+const timeBudgetMs = 2000;
 /** While some are left the log refuses to remove the client, and the removal goes round again. */
-const bucketsAtOnce = 1000;
+const bucketsPerPass = 1000;
 
 /**
  * Removes a client: it is disabled, so that nothing comes any more, then its files and settings go, then its keys, and itself. A call
@@ -35,45 +35,45 @@ const bucketsAtOnce = 1000;
  * @throws {DepositoError} `client-not-found`, `no-quorum`; `forbidden`: only files are left that are locked (`locks.ts`)
  */
 export async function removeClient(
-  options: Pick<DepotOptions, "replication" | "clock"> & PacedCatalog,
+  options: Pick<ServiceOptions, "replication" | "clock"> & ThrottledCatalog,
   clientId: ClientId,
-  { hasLeft, onChange }: ClientRemoval = {},
+  { isAborted, onChange }: RemoveClientContext = {},
 ): Promise<ClientRecord | undefined> {
   const { replication, clock } = options;
   const { catalog } = replication;
-  const order = (command: Command) => proposeReported(onChange, replication, { ...command, asker: { hasLeft } });
+  const propose = (command: Command) => proposeAudited(onChange, replication, { ...command, requester: { isAborted } });
   const removal = { type: "remove-client", clientId, at: clock.wallMs() } as const;
-  const endMs = clock.monotonicMs() + longestMs;
+  const deadlineMs = clock.monotonicMs() + timeBudgetMs;
   await replication.barrier();
   if (levelOfCommand(removal) > readLevel(catalog))
     throw new DepositoError("no-quorum", "the group is being upgraded, and removes no clients yet: ask again later");
-  if (!isClientId(catalog, clientId)) throw clientNotFound(clientId);
+  if (!isClientIdTaken(catalog, clientId)) throw clientNotFound(clientId);
   const client = readClient(catalog, clientId);
   if (client !== undefined && client.isDisabled !== true) await editClient(options, clientId, { isDisabled: true });
-  while (readClient(catalog, clientId) !== undefined && clock.monotonicMs() < endMs)
-    for await (const command of commandsFor(options, removal)) {
-      await order(command);
-      if (clock.monotonicMs() >= endMs) break;
+  while (readClient(catalog, clientId) !== undefined && clock.monotonicMs() < deadlineMs)
+    for await (const command of removalCommands(options, removal)) {
+      await propose(command);
+      if (clock.monotonicMs() >= deadlineMs) break;
     }
   return readClient(catalog, clientId);
 }
 
 /** Removes the client's files, histories and folders, then its keys, then the client. @throws {DepositoError} `forbidden`: some of the files are locked */
-async function* commandsFor(
-  options: Pick<DepotOptions, "replication"> & PacedCatalog,
+async function* removalCommands(
+  options: Pick<ServiceOptions, "replication"> & ThrottledCatalog,
   removal: Extract<Command, { type: "remove-client" }>,
 ): AsyncGenerator<Command> {
   const { clientId, at } = removal;
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
-  const terms = { type: "remove", clientId, at, preconditions, isForGood: true } as const;
+  const fields = { type: "remove", clientId, at, preconditions, isPermanent: true } as const;
   const locked = new LockedFiles(at);
   const { signal } = new AbortController();
   const remove = (row: Row): FileCommand | undefined => {
     const file = listedFile(clientId, row);
-    return locked.takes(file) ? undefined : { ...terms, name: file.name };
+    return locked.addIfLocked(file) ? undefined : { ...fields, name: file.name };
   };
-  for (const prefix of ["", hiddenMark])
-    for await (const commands of pagesOfRows(options, {
+  for (const prefix of ["", hiddenPrefix])
+    for await (const commands of throttledScan(options, {
       signal,
       range: fileRange(clientId, prefix, undefined),
       read: remove,
@@ -81,8 +81,8 @@ async function* commandsFor(
       yield { type: "batch", commands };
   const refusal = locked.refusal("the client stays too, disabled, and can be removed then");
   if (refusal !== undefined) throw refusal;
-  for await (const events of pagesOfRows(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
-    yield* inBatches(
+  for await (const events of throttledScan(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
+    yield* splitIntoBatches(
       events.map(({ name, type, position }) => ({
         type: "remove-entry",
         clientId,
@@ -93,13 +93,13 @@ async function* commandsFor(
     );
   yield* folderRemovals(options, removal);
   const keyOf = ({ value }: Row) => decodeKeyId(value);
-  for await (const keys of pagesOfRows(options, { signal, range: provingKeyRange(clientId), read: keyOf }))
+  for await (const keys of throttledScan(options, { signal, range: keyBySecretRange(clientId), read: keyOf }))
     for (const keyId of keys) yield { type: "remove-key", clientId, keyId };
   yield removal;
 }
 
 /** A batch changes each name once, so a name's further entries go into the batches that follow. */
-function* inBatches(all: readonly FileCommand[]): Generator<Command> {
+function* splitIntoBatches(all: readonly FileCommand[]): Generator<Command> {
   const batches: FileCommand[][] = [];
   for (const ofName of Map.groupBy(all, ({ name }) => name).values())
     for (const [at, command] of ofName.entries()) {
@@ -111,13 +111,13 @@ function* inBatches(all: readonly FileCommand[]): Generator<Command> {
 
 /** Nothing arrives for a disabled client, so its buckets need no second scan. */
 async function* folderRemovals(
-  { replication }: Pick<DepotOptions, "replication">,
+  { replication }: Pick<ServiceOptions, "replication">,
   { clientId, at }: Extract<Command, { type: "remove-client" }>,
 ): AsyncGenerator<Command> {
   const { catalog } = replication;
-  const some = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsAtOnce });
+  const buckets = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsPerPass });
   // The empty bucket stands for the folders that lie in none.
-  for (const folder of readPrefixes(catalog, clientId, "").length > 0 ? ["", ...some] : some) {
+  for (const folder of readPrefixes(catalog, clientId, "").length > 0 ? ["", ...buckets] : buckets) {
     yield { type: "delete-bucket", clientId, folder, at };
     yield { type: "delete-bucket", clientId, folder, at, emptyAt: replication.applied };
   }

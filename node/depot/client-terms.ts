@@ -4,17 +4,17 @@ import { clientRange, parseClientKey } from "../catalog/keys.ts";
 import { isRecentCommand } from "../catalog/recent-commands.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { ClientRecord } from "../catalog/types.ts";
-import type { Asker } from "../consensus/types.ts";
-import type { DepotOptions } from "./options.ts";
-import type { Depot } from "./types.ts";
+import type { Requester } from "../consensus/types.ts";
+import type { ServiceOptions } from "./options.ts";
+import type { Service } from "./types.ts";
 
-type Options = Pick<DepotOptions, "replication">;
+type Options = Pick<ServiceOptions, "replication">;
 
 /** Every client that is registered, by id, as the newest change left them. @throws {DepositoError} `no-quorum` */
 export async function listClients(
   { replication }: Options,
-  { after, limit }: Parameters<Depot["clients"]>[0],
-): ReturnType<Depot["clients"]> {
+  { after, limit }: Parameters<Service["clients"]>[0],
+): ReturnType<Service["clients"]> {
   await replication.barrier();
   const { catalog } = replication;
   const rows = await catalog.range({ ...clientRange(after), limit: limit + 1 });
@@ -27,13 +27,13 @@ export async function listClients(
 export async function editClient(
   { replication }: Options,
   clientId: ClientId,
-  edit: Parameters<Depot["editClient"]>[1],
-  asker: Asker = {},
+  edit: Parameters<Service["editClient"]>[1],
+  requester: Requester = {},
 ): Promise<ClientRecord> {
   // When the request comes again, another operator may have changed the client since.
-  if (asker.id !== undefined) await replication.barrier();
-  const isDone = asker.id !== undefined && isRecentCommand(replication.catalog, asker.id);
-  if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, asker });
+  if (requester.id !== undefined) await replication.barrier();
+  const isDone = requester.id !== undefined && isRecentCommand(replication.catalog, requester.id);
+  if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, requester });
   const client = readClient(replication.catalog, clientId);
   if (client === undefined) throw clientNotFound(clientId);
   return client;

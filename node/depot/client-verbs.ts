@@ -1,29 +1,29 @@
 import type { ClientId } from "../base/ids.ts";
-import type { Pace } from "../base/spare-time.ts";
+import type { Throttle } from "../base/spare-time.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { ClientRecord } from "../catalog/types.ts";
-import { type ClientRemoval, removeClient } from "./client-removal.ts";
+import { type RemoveClientContext, removeClient } from "./client-removal.ts";
 import { clientNotFound } from "./client-terms.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 
 /** What operators do with clients. */
-export interface ClientVerbs {
+export interface ClientOperations {
   /** @throws {DepositoError} `client-not-found` */
   client(clientId: ClientId): Promise<ClientRecord>;
   /** As `removeClient` of `client-removal.ts`. */
-  removeClient(clientId: ClientId, asked?: ClientRemoval): Promise<ClientRecord | undefined>;
+  removeClient(clientId: ClientId, context?: RemoveClientContext): Promise<ClientRecord | undefined>;
 }
 
-type Options = Pick<DepotOptions, "replication" | "clock"> & { readonly pace: Pace };
+type Options = Pick<ServiceOptions, "replication" | "clock"> & { readonly throttle: Throttle };
 
-export function clientVerbs(options: Options): ClientVerbs {
+export function clientOperations(options: Options): ClientOperations {
   return {
-    client: (clientId) => readOne(options, clientId),
-    removeClient: (clientId, asked) => removeClient(options, clientId, asked),
+    client: (clientId) => getClient(options, clientId),
+    removeClient: (clientId, context) => removeClient(options, clientId, context),
   };
 }
 
-async function readOne({ replication }: Options, clientId: ClientId): Promise<ClientRecord> {
+async function getClient({ replication }: Options, clientId: ClientId): Promise<ClientRecord> {
   await replication.barrier();
   const client = readClient(replication.catalog, clientId);
   if (client === undefined) throw clientNotFound(clientId);

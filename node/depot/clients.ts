@@ -1,21 +1,21 @@
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { type ClientId, type CommandId, newClientId, parseClientId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { secretText } from "../base/secret-text.ts";
+import { encodeSecret } from "../base/secret-text.ts";
 import { levelOfCommand } from "../catalog/command-layouts.ts";
 import { isRecentCommand } from "../catalog/recent-commands.ts";
 import { readClient, readLevel } from "../catalog/tables.ts";
 import type { ClientRecord } from "../catalog/types.ts";
 import { uuidFrom } from "../catalog/uuid-bytes.ts";
-import { Grant, hashOf } from "./grant.ts";
-import type { DepotOptions } from "./options.ts";
+import { Grant, hashSecret } from "./grant.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { SharedBarrier } from "./shared-barrier.ts";
 import type { Signers } from "./signers.ts";
-import type { AheadGrant, Credentials, Depot, NewSecret } from "./types.ts";
+import type { Credentials, OptimisticGrant, Service, SetSecretOptions } from "./types.ts";
 
 /** What is needed to check credentials. */
-type Checked = Pick<DepotOptions, "replication" | "clock"> & {
+type AuthOptions = Pick<ServiceOptions, "replication" | "clock"> & {
   readonly barrier: SharedBarrier;
   readonly signers: Signers;
 };
@@ -25,14 +25,14 @@ const secretBytes = 32;
 
 /** Makes a new client; only the caller gets the secret. */
 export async function registerClient(
-  { replication, clock, chance, signers, keepFormerMs = 0 }: DepotOptions & { readonly signers: Signers },
+  { replication, clock, random, signers, keepFormerMs = 0 }: ServiceOptions & { readonly signers: Signers },
   label: string | undefined,
-  { credentials, hasLeft }: Parameters<Depot["registerClient"]>[1] = {},
+  { credentials, isAborted }: Parameters<Service["registerClient"]>[1] = {},
 ): Promise<{ readonly client: ClientRecord; readonly secret: string }> {
-  const clientId = parseClientId(credentials?.clientId ?? newClientId(chance));
+  const clientId = parseClientId(credentials?.clientId ?? newClientId(random));
   invariant(clientId !== undefined, () => "a client was to be registered without an id");
-  const secret = credentials?.secret ?? newSecret(chance);
-  const secretHash = hashOf(secret);
+  const secret = credentials?.secret ?? newSecret(random);
+  const secretHash = hashSecret(secret);
   const at = clock.wallMs();
   const sealed = await signers.seal(clientId, secret);
   await replication.propose({
@@ -42,15 +42,16 @@ export async function registerClient(
     label,
     at,
     ...sealed,
-    asker: { hasLeft },
+    requester: { isAborted },
   });
   const client = readClient(replication.catalog, clientId);
   // The id is taken where the same request was carried out before.
   if (client?.secretHash === secretHash) {
     const rules = { type: "set-rules", clientId, folder: "", keepFormerMs } as const;
-    const isPossible = levelOfCommand(rules) <= readLevel(replication.catalog);
+    const isSupported = levelOfCommand(rules) <= readLevel(replication.catalog);
     const hasSettings = client.hasRules === true || client.folders !== undefined;
-    if (keepFormerMs > 0 && isPossible && !hasSettings) await replication.propose({ ...rules, asker: { hasLeft } });
+    if (keepFormerMs > 0 && isSupported && !hasSettings)
+      await replication.propose({ ...rules, requester: { isAborted } });
     return { client, secret };
   }
   throw new DepositoError(
@@ -64,25 +65,28 @@ export async function registerClient(
  * rotated away is refused by every node at once.
  * @throws {DepositoError} `unauthenticated`: the same for an unknown client and a wrong secret.
  */
-export async function authenticate(options: Checked, credentials: Credentials): Promise<Grant> {
+export async function authenticate(options: AuthOptions, credentials: Credentials): Promise<Grant> {
   await options.barrier.pass();
   const grant = Grant.of(options.replication.catalog, credentials, options.clock.wallMs());
   if (grant === undefined) throw unauthenticated();
-  options.signers.proved(grant, credentials.secret);
+  options.signers.sealIfMissing(grant, credentials.secret);
   return grant;
 }
 
 /** The same for requests that can begin before the barrier is passed, or need none. */
-export async function authenticateAhead(options: Checked, credentials: Credentials): Promise<AheadGrant> {
+export async function authenticateOptimistically(
+  options: AuthOptions,
+  credentials: Credentials,
+): Promise<OptimisticGrant> {
   const grant = Grant.of(options.replication.catalog, credentials, options.clock.wallMs());
   // A client that registered a moment ago, elsewhere, is not known here yet.
   if (grant === undefined) return { grant: await authenticate(options, credentials), confirm: async () => undefined };
-  options.signers.proved(grant, credentials.secret);
+  options.signers.sealIfMissing(grant, credentials.secret);
   return { grant, confirm: async () => void (await authenticate(options, credentials)) };
 }
 
 /** Whether the secret that proved the grant still opens anything, as far as this node has applied. */
-export function isValid({ replication, clock }: Pick<DepotOptions, "replication" | "clock">, grant: Grant): boolean {
+export function isValid({ replication, clock }: Pick<ServiceOptions, "replication" | "clock">, grant: Grant): boolean {
   try {
     return grant.isValid(replication.catalog, clock.wallMs());
   } catch (error) {
@@ -93,18 +97,18 @@ export function isValid({ replication, clock }: Pick<DepotOptions, "replication"
 
 /** Gives the client a new secret; the old one ends with the answer. `grant`: left out for operators. */
 export async function replaceSecret(
-  { replication, clock, chance, signers }: DepotOptions & { readonly signers: Signers },
+  { replication, clock, random, signers }: ServiceOptions & { readonly signers: Signers },
   { clientId, grant }: { readonly clientId: ClientId; readonly grant?: Grant },
-  { secret: given, hasLeft }: NewSecret = {},
+  { secret: given, isAborted }: SetSecretOptions = {},
 ): Promise<{ readonly secret: string }> {
   const { catalog } = replication;
   // An operator's request has passed no barrier yet, and may be answered without a command.
   if (given !== undefined && grant === undefined) await replication.barrier();
-  const secret = given ?? newSecret(chance);
-  const secretHash = hashOf(secret);
-  const hasIt = () => readClient(catalog, clientId)?.secretHash === secretHash;
+  const secret = given ?? newSecret(random);
+  const secretHash = hashSecret(secret);
+  const isCurrentSecret = () => readClient(catalog, clientId)?.secretHash === secretHash;
   const sealed = await signers.seal(clientId, secret);
-  if (hasIt()) return { secret };
+  if (isCurrentSecret()) return { secret };
   const id = given === undefined ? undefined : (uuidFrom(Buffer.from(secretHash, "hex")) as CommandId);
   if (id !== undefined && isRecentCommand(catalog, id) && readClient(catalog, clientId) !== undefined)
     throw new DepositoError("invalid-header", "Idempotency-Key: its secret was replaced since; send a new one");
@@ -115,15 +119,15 @@ export async function replaceSecret(
     provenBy: grant?.provenBy,
     at: clock.wallMs(),
     ...sealed,
-    asker: { hasLeft, id },
+    requester: { isAborted, id },
   });
   // It is refused where the same request was carried out meanwhile.
-  if (outcome.type !== "done" && !hasIt()) throw unauthenticated();
+  if (outcome.type !== "done" && !isCurrentSecret()) throw unauthenticated();
   return { secret };
 }
 
-export function newSecret(chance: Chance): string {
-  return secretText(chance.secret(secretBytes));
+export function newSecret(random: RandomSource): string {
+  return encodeSecret(random.secret(secretBytes));
 }
 
 export function unauthenticated(): DepositoError {

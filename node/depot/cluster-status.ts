@@ -7,22 +7,22 @@ import type { CatalogTotals, MemberRecord } from "../catalog/types.ts";
 import { lagOf } from "../consensus/raft-metrics.ts";
 import type { NodeStatus } from "../peers/status.ts";
 import type { Configuration } from "../raft/types.ts";
-import { shortRoomText } from "../upkeep/disk/room.ts";
-import { type Nodes, reachOf } from "../upkeep/file-state.ts";
-import type { RiskSurvey } from "../upkeep/risk-survey.ts";
-import { nodesNow } from "./file-standing.ts";
-import type { DepotOptions } from "./options.ts";
+import { lowSpaceWarning } from "../upkeep/disk/room.ts";
+import { type ClusterView, reachabilityOf } from "../upkeep/file-state.ts";
+import type { RiskCounter } from "../upkeep/risk-survey.ts";
+import { currentNodes } from "./file-standing.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "./types.ts";
 
 /** The state of the cluster as this node knows it, without asking others: so it answers in a minority too. */
-export function clusterStatus(options: DepotOptions, survey: Pick<RiskSurvey, "read">): ClusterStatus {
+export function clusterStatus(options: ServiceOptions, survey: Pick<RiskCounter, "read">): ClusterStatus {
   const { self, replication, gossip, limits } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
   const members = replication.members();
   const leaderStatus = leader === undefined ? undefined : gossip.of(leader)?.status;
   const totals = replication.totals();
-  const rooms = members.flatMap(({ id }) => {
+  const disks = members.flatMap(({ id }) => {
     const status = gossip.of(id)?.status;
     return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
   });
@@ -48,31 +48,31 @@ export function clusterStatus(options: DepotOptions, survey: Pick<RiskSurvey, "r
       };
     }),
     totals,
-    replicas: replicaTotals(totals, nodesNow(options)),
+    replicas: replicaTotals(totals, currentNodes(options)),
     risk: survey.read(),
-    trouble: replication.trouble() ?? shortRoomText(rooms, limits),
+    trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
   };
 }
 
 function progressOf(node: NodeId, leader: NodeStatus | undefined): FollowerProgress | undefined {
-  const told = leader?.consensus.followers.find((follower) => follower.node === node);
-  if (leader === undefined || told === undefined) return undefined;
-  const { matchIndex, state, isActive } = told;
+  const reported = leader?.consensus.followers.find((follower) => follower.node === node);
+  if (leader === undefined || reported === undefined) return undefined;
+  const { matchIndex, state, isActive } = reported;
   return {
     matchIndex,
     state,
     isActive,
-    lagEntries: lagOf(told, { last: leader.match, logEntries: leader.consensus.log.entries }),
+    lagEntries: lagOf(reported, { last: leader.match, logEntries: leader.consensus.log.entries }),
   };
 }
 
-function conditionOf({ state, away }: MemberRecord, heard: NodeState): NodeCondition {
+function conditionOf({ state, away }: MemberRecord, liveness: NodeState): NodeCondition {
   if (state !== "member") return state;
-  return away ? "away" : heard;
+  return away ? "away" : liveness;
 }
 
-function replicaTotals(totals: CatalogTotals, nodes: Nodes): ReplicaTotals {
-  const absent = nodes.members.filter(({ id }) => reachOf(nodes, id) !== "here");
+function replicaTotals(totals: CatalogTotals, nodes: ClusterView): ReplicaTotals {
+  const absent = nodes.members.filter(({ id }) => reachabilityOf(nodes, id) !== "here");
   const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), 0);
   const { wanted, present, missing, damaged, unplaced } = totals;
   return { wanted, present: present - away, missing, damaged, away, unplaced };

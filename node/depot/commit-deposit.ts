@@ -2,30 +2,30 @@
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { rankBeside } from "../catalog/placement.ts";
+import { rankAdditional } from "../catalog/placement.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
-import { enoughCopies } from "../catalog/replica-count.ts";
+import { writeQuorum } from "../catalog/replica-count.ts";
 import type { FileRecord, Outcome } from "../catalog/types.ts";
-import type { Settled } from "../consensus/types.ts";
-import { isAtHand } from "./at-hand.ts";
-import { type ChangeOrder, DecidedElsewhere, order, orderOf, outcomeOf } from "./change.ts";
+import type { ProposalResult } from "../consensus/types.ts";
+import { hasReadableReplica } from "./at-hand.ts";
+import { buildProposal, type ChangeProposal, checkOutcome, DecidedElsewhereError, proposeChange } from "./change.ts";
 import { addCopies, type CopyPlan, type DurableCopies, discardCopies } from "./copies.ts";
-import { planCount } from "./count-change.ts";
-import type { DepotOptions } from "./options.ts";
+import { planCountChange } from "./count-change.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { PendingDeposit } from "./pending-deposit.ts";
-import { proposeEachReported } from "./propose.ts";
-import type { RoomLedger } from "./room-ledger.ts";
-import type { DepositAnswer } from "./types.ts";
+import { proposeEachAudited } from "./propose.ts";
+import type { SpaceLedger } from "./room-ledger.ts";
+import type { DepositResult } from "./types.ts";
 
 /** A deposit whose copies are durable. */
 export interface StoredDeposit {
   readonly deposit: PendingDeposit;
   readonly plan: CopyPlan;
-  readonly made: DurableCopies;
+  readonly durable: DurableCopies;
 }
 
 /** A promise only where copies must be added or deleted first, or the request fails. */
-export type DepositResponse = DepositAnswer | Promise<DepositAnswer>;
+export type DepositResponse = DepositResult | Promise<DepositResult>;
 
 /** The same with the way to answer its request. */
 export interface BatchedDeposit extends StoredDeposit {
@@ -36,37 +36,45 @@ export interface BatchedDeposit extends StoredDeposit {
  * Proposes the deposits of one batch, and responds to each. One that fails does not affect the others. After `no-quorum` a
  * deposit may still happen, so its copies stay.
  */
-export async function commitAll(options: DepotOptions, batch: readonly BatchedDeposit[]): Promise<void> {
+export async function commitDeposits(options: ServiceOptions, batch: readonly BatchedDeposit[]): Promise<void> {
   const proposed: BatchedDeposit[] = [];
-  const orders: ChangeOrder[] = [];
-  for (const each of batch) {
+  const proposals: ChangeProposal[] = [];
+  for (const item of batch) {
     try {
-      if (each.deposit.request.hasLeft?.() === true) each.respond(abandon(options, each.made));
+      if (item.deposit.request.isAborted?.() === true) item.respond(abandon(options, item.durable));
       else {
-        orders.push(orderWithCopies(options, each));
-        proposed.push(each);
+        proposals.push(buildDepositProposal(options, item));
+        proposed.push(item);
       }
     } catch (error) {
-      each.respond(Promise.reject(error));
+      item.respond(Promise.reject(error));
     }
   }
   const listeners = proposed.map(({ deposit }) => deposit.request.grant.onChange);
-  const results = await proposeEachReported(listeners, batch[0]?.deposit.request.batch ?? options.replication, orders);
-  for (const [at, each] of proposed.entries()) {
-    const { request, sight } = each.deposit;
+  const results = await proposeEachAudited(
+    listeners,
+    batch[0]?.deposit.request.batch ?? options.replication,
+    proposals,
+  );
+  for (const [at, item] of proposed.entries()) {
+    const { request, consistency } = item.deposit;
     try {
-      each.respond(
-        conclude(options, each, outcomeOf(orders[at] as ChangeOrder, results[at] as Settled, request, sight)),
+      item.respond(
+        handleOutcome(
+          options,
+          item,
+          checkOutcome(proposals[at] as ChangeProposal, results[at] as ProposalResult, request, consistency),
+        ),
       );
     } catch (error) {
-      each.respond(Promise.reject(error));
+      item.respond(Promise.reject(error));
     }
   }
 }
 
 /** The same for a batch of one. */
-export function commit(options: DepotOptions, stored: StoredDeposit): Promise<DepositAnswer> {
-  return new Promise((respond, reject) => void commitAll(options, [{ ...stored, respond }]).catch(reject));
+export function commitDeposit(options: ServiceOptions, stored: StoredDeposit): Promise<DepositResult> {
+  return new Promise((respond, reject) => void commitDeposits(options, [{ ...stored, respond }]).catch(reject));
 }
 
 /**
@@ -74,46 +82,55 @@ export function commit(options: DepotOptions, stored: StoredDeposit): Promise<De
  * @throws {DepositoError} `not-enough-space`: there is no room for as many replicas as are wanted now.
  */
 export async function commitIdentical(
-  options: DepotOptions & { readonly ledger: RoomLedger },
+  options: ServiceOptions & { readonly ledger: SpaceLedger },
   deposit: PendingDeposit,
   existing: FileRecord,
-): Promise<DepositAnswer | undefined> {
+): Promise<DepositResult | undefined> {
   const { ledger, replication } = options;
-  const { grant, hasLeft } = deposit.request;
-  if (!(await isAtHand(options, existing))) return undefined;
-  if (hasLeft?.() === true) throw clientLeft();
+  const { grant, isAborted } = deposit.request;
+  if (!(await hasReadableReplica(options, existing))) return undefined;
+  if (isAborted?.() === true) throw clientAborted();
   const { sha256, sizeBytes } = existing.blob;
-  const { ranking, release } = await ledger.planned(() => {
-    const { copyTo, ranking } = planCount(options, ledger, existing, deposit.count);
-    return { ranking, release: ledger.hold({ nodes: copyTo, sizeBytes, grant }) };
+  const { ranking, release } = await ledger.runPlan(() => {
+    const { copyTo, ranking } = planCountChange(options, ledger, existing, deposit.count);
+    return { ranking, release: ledger.reserve({ nodes: copyTo, sizeBytes, grant }) };
   });
   try {
     const command = deposit.command({ blobId: undefined, sha256, sizeBytes, copies: [], ranking });
-    const outcome = await order(replication, command, deposit.request, deposit.sight);
+    const outcome = await proposeChange(replication, command, deposit.request, deposit.consistency);
     if (outcome.type === "refused") throw refusalError(outcome);
-    return outcome.type === "bytes-needed" ? undefined : answerOf(outcome);
+    return outcome.type === "bytes-needed" ? undefined : resultOf(outcome);
   } finally {
     release();
   }
 }
 
-function orderWithCopies(options: DepotOptions, { deposit, plan, made }: StoredDeposit): ChangeOrder {
-  const { blob, copies, failed } = made;
-  const ranking = failed.length === 0 ? plan.ranking : rankAfterFailures(options, plan, made);
+function buildDepositProposal(options: ServiceOptions, { deposit, plan, durable }: StoredDeposit): ChangeProposal {
+  const { blob, copies, failed } = durable;
+  const ranking = failed.length === 0 ? plan.ranking : rankAfterFailures(options, plan, durable);
   const { blobId, sizeBytes, sha256 } = blob;
-  const command = deposit.command({ blobId, sizeBytes, sha256, copies, ranking, renews: blobToRenew(deposit, made) });
-  return orderOf(options.replication.catalog, command, deposit.request);
+  const command = deposit.command({
+    blobId,
+    sizeBytes,
+    sha256,
+    copies,
+    ranking,
+    renews: blobToRenew(deposit, durable),
+  });
+  return buildProposal(options.replication.catalog, command, deposit.request);
 }
 
 /** For copies that are still missing, untried nodes are better than one that just failed. */
 function rankAfterFailures(
-  { replication }: DepotOptions,
-  { takers, ranking }: CopyPlan,
+  { replication }: ServiceOptions,
+  { candidates, ranking }: CopyPlan,
   { copies, failed }: DurableCopies,
 ): readonly NodeId[] {
   const holding = copies.map(({ node }) => node);
-  const untried = takers.filter((node) => !holding.includes(node) && failed.every((failure) => failure.node !== node));
-  return [...new Set([...rankBeside(replication.members(), untried, holding), ...ranking])];
+  const untried = candidates.filter(
+    (node) => !holding.includes(node) && failed.every((failure) => failure.node !== node),
+  );
+  return [...new Set([...rankAdditional(replication.members(), untried, holding), ...ranking])];
 }
 
 /** The file's blob if it has the same bytes: the new copies were just verified, while the stored ones may be damaged. */
@@ -123,54 +140,57 @@ function blobToRenew(deposit: PendingDeposit, { blob }: DurableCopies): BlobId |
   return stored?.sha256 === blob.sha256 && stored.sizeBytes === blob.sizeBytes ? stored.blobId : undefined;
 }
 
-function conclude(options: DepotOptions, stored: StoredDeposit, outcome: Outcome): DepositResponse {
-  if (outcome.type === "refused") return afterRefusal(options, stored, outcome);
-  const answer = answerOf(outcome);
-  return answer.record.blob.blobId === stored.made.blob.blobId ? answer : afterUnusedCopies(options, stored, answer);
+function handleOutcome(options: ServiceOptions, stored: StoredDeposit, outcome: Outcome): DepositResponse {
+  if (outcome.type === "refused") return handleRefusal(options, stored, outcome);
+  const result = resultOf(outcome);
+  return result.record.blob.blobId === stored.durable.blob.blobId
+    ? result
+    : handleUnusedCopies(options, stored, result);
 }
 
 /** The file keeps its identical bytes, or another node has proposed the same request first. */
-async function afterUnusedCopies(
-  options: DepotOptions,
-  { deposit, made }: StoredDeposit,
-  answer: DepositAnswer,
-): Promise<DepositAnswer> {
-  await discardCopies(options, made);
+async function handleUnusedCopies(
+  options: ServiceOptions,
+  { deposit, durable }: StoredDeposit,
+  result: DepositResult,
+): Promise<DepositResult> {
+  await discardCopies(options, durable);
   // That node may have died with the only copies, which a retry restores.
-  if (deposit.request.commands === undefined || (await isAtHand(options, answer.record))) return answer;
-  throw new DecidedElsewhere();
+  if (deposit.request.idempotency === undefined || (await hasReadableReplica(options, result.record))) return result;
+  throw new DecidedElsewhereError();
 }
 
-async function afterRefusal(
-  options: DepotOptions,
-  { deposit, plan, made }: StoredDeposit,
+async function handleRefusal(
+  options: ServiceOptions,
+  { deposit, plan, durable }: StoredDeposit,
   refusal: Extract<Outcome, { readonly type: "refused" }>,
-): Promise<DepositAnswer> {
+): Promise<DepositResult> {
   // The file's count was raised meanwhile. Nodes copy from each other, so the client need not send the bytes again.
   if (refusal.code === "too-few-copies") {
-    const enough = enoughCopies(deposit.copyCount(deposit.current()), options.replication.members());
-    const more = await addCopies(options, plan, made, enough);
-    if (more.copies.length > made.copies.length) return await commit(options, { deposit, plan, made: more });
+    const minCopies = writeQuorum(deposit.copyCount(deposit.current()), options.replication.members());
+    const more = await addCopies(options, plan, durable, minCopies);
+    if (more.copies.length > durable.copies.length)
+      return await commitDeposit(options, { deposit, plan, durable: more });
   }
   // After these two an older command may have named the copies, so they are left to the garbage collection.
-  if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, made);
+  if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
   throw refusalError(refusal);
 }
 
-async function abandon(options: DepotOptions, made: DurableCopies): Promise<never> {
-  await discardCopies(options, made);
-  throw clientLeft();
+async function abandon(options: ServiceOptions, durable: DurableCopies): Promise<never> {
+  await discardCopies(options, durable);
+  throw clientAborted();
 }
 
 /**
  * After a pause a node finds requests whose clients left long ago. They may have deposited through other nodes since, and an
  * older deposit must not replace that.
  */
-function clientLeft(): DepositoError {
+function clientAborted(): DepositoError {
   return new DepositoError("upload-aborted", "the client went away before its deposit was proposed");
 }
 
-function answerOf(outcome: Outcome): DepositAnswer {
+function resultOf(outcome: Outcome): DepositResult {
   invariant(outcome.type === "deposited", () => `a deposit was answered with ${outcome.type}`);
   return { outcome: outcome.how, record: outcome.record };
 }

@@ -1,14 +1,14 @@
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
-import { countOnArrival, keepsCountOnMove } from "../catalog/arrival.ts";
+import { initialReplicaCount, keepsCountOnMove } from "../catalog/arrival.ts";
 import { rulesOfClient } from "../catalog/folders/lookup.ts";
-import { hasStoredModel } from "../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../catalog/level.ts";
 import type { FileName } from "../catalog/names.ts";
 import { recountHolders } from "../catalog/replica-count.ts";
-import { readClient, readGroup, readLevel } from "../catalog/tables.ts";
+import { readClient, readCluster, readLevel } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
 import { chooseNodes } from "./choose-nodes.ts";
-import type { DepotOptions } from "./options.ts";
-import type { RoomLedger } from "./room-ledger.ts";
+import type { ServiceOptions } from "./options.ts";
+import type { SpaceLedger } from "./room-ledger.ts";
 
 /** What a change of a file's count does to its replicas; `decide` does the same with this ranking. */
 export interface CountChange {
@@ -22,38 +22,38 @@ export interface CountChange {
 }
 
 /** The plan of an edit that leaves the count alone. If a rule changes meanwhile, `decide` takes any nodes. */
-export function keptCount({ replicas, blob }: FileRecord): CountChange {
+export function unchangedCount({ replicas, blob }: FileRecord): CountChange {
   return { replicas, sizeBytes: blob.sizeBytes, copyTo: [], freeOn: [], ranking: [] };
 }
 
 /** The count that a file gets from the folder that it moves to; undefined: it keeps its own. */
 export function countAfterMove(
-  { replication, defaultReplicas }: DepotOptions,
+  { replication, defaultReplicas }: ServiceOptions,
   record: FileRecord,
   newName: FileName | undefined,
 ): ReplicaCount | undefined {
   const { catalog } = replication;
-  if (newName === undefined || !hasStoredModel(readLevel(catalog))) return undefined;
+  if (newName === undefined || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
   const client = readClient(catalog, record.clientId);
   const rules = rulesOfClient(catalog, client, newName);
   if (keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules)) return undefined;
-  const usual = parseReplicaCount(defaultReplicas) ?? record.replicas;
-  return countOnArrival({ rules }, undefined, usual, replication.members()).replicas;
+  const defaultCount = parseReplicaCount(defaultReplicas) ?? record.replicas;
+  return initialReplicaCount({ rules }, undefined, defaultCount, replication.members()).replicas;
 }
 
 /** Plans the change of a file's count to `replicas`; undefined leaves it as it is. */
-export function planCount(
-  options: DepotOptions,
-  ledger: RoomLedger,
+export function planCountChange(
+  options: ServiceOptions,
+  ledger: SpaceLedger,
   record: FileRecord,
   replicas: ReplicaCount = record.replicas,
 ): CountChange {
   const { blob, holders } = record;
-  const promisedBytes = (node: NodeId) => ledger.promisedBytes(node);
+  const reservedBytes = (node: NodeId) => ledger.reservedBytes(node);
   const holding = holders.map(({ node }) => node);
-  const { ranking } = chooseNodes(options, blob.blobId, blob.sizeBytes, promisedBytes, holding);
-  const after = recountHolders(record, replicas, ranking, readGroup(options.replication.catalog));
-  const isIn = (some: FileRecord["holders"], node: NodeId) => some.some((holder) => holder.node === node);
+  const { ranking } = chooseNodes(options, blob.blobId, blob.sizeBytes, reservedBytes, holding);
+  const after = recountHolders(record, replicas, ranking, readCluster(options.replication.catalog));
+  const isIn = (list: FileRecord["holders"], node: NodeId) => list.some((holder) => holder.node === node);
   return {
     replicas,
     sizeBytes: blob.sizeBytes,

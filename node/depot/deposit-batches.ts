@@ -8,20 +8,20 @@
  * A batch has the deposits of one key, so that clients stay apart in placement and memory, or the files of one archive, which
  * share a log entry too.
  */
-import { Gathering } from "../base/gathering.ts";
-import type { WhenLeft } from "../base/room.ts";
-import type { BlobFacts } from "../catalog/types.ts";
+import { Coalescer } from "../base/gathering.ts";
+import type { OnAbort } from "../base/room.ts";
+import type { BlobInfo } from "../catalog/types.ts";
 import { checksumsOf } from "../storage/blobs/format.ts";
 import type { SmallBlob } from "../storage/types.ts";
 import { chooseNodesFor } from "./choose-nodes.ts";
-import { type BatchedDeposit, commit, commitAll, type DepositResponse } from "./commit-deposit.ts";
-import { type CopyPlan, type DurableCopies, hasEnough, storeCopies, storeOnSpares } from "./copies.ts";
-import type { DepotOptions } from "./options.ts";
+import { type BatchedDeposit, commitDeposit, commitDeposits, type DepositResponse } from "./commit-deposit.ts";
+import { type CopyPlan, type DurableCopies, hasEnoughCopies, storeOnSpares, storeSmallCopies } from "./copies.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { PendingDeposit } from "./pending-deposit.ts";
-import type { RecentBlobs } from "./recent-blobs.ts";
-import type { DepositAnswer } from "./types.ts";
+import type { BlobCache } from "./recent-blobs.ts";
+import type { DepositResult } from "./types.ts";
 
-type BatchOptions = DepotOptions & { readonly recent: RecentBlobs };
+type BatchOptions = ServiceOptions & { readonly blobCache: BlobCache };
 
 interface Write {
   readonly deposit: PendingDeposit;
@@ -37,44 +37,44 @@ const maxBytes = 4 << 20;
 /** The longest that batches wait for the copies of those before them, whose holder may hang or be far away. */
 const maxHoldMs = 100;
 
-export class DepositBatches {
+export class DepositBatcher {
   readonly #options: BatchOptions;
-  readonly #gathering: Gathering;
-  #waiting: Write[] = [];
+  readonly #coalescer: Coalescer;
+  #queue: Write[] = [];
   /** Resolves when the batches that began last have their copies; undefined once they have. */
   #storing: Promise<unknown> | undefined;
 
   constructor(options: BatchOptions) {
     this.#options = options;
-    this.#gathering = new Gathering(options.clock);
+    this.#coalescer = new Coalescer(options.clock);
   }
 
   /** Stores and commits a deposit whose verified bytes are in memory. */
-  add(deposit: PendingDeposit, facts: BlobFacts, bytes: Uint8Array): Promise<DepositAnswer> {
+  add(deposit: PendingDeposit, info: BlobInfo, bytes: Uint8Array): Promise<DepositResult> {
     // Computed at once, because holders compare this instead of the hash.
-    const blob = { facts, bytes, checksum: checksumsOf(facts.blobId, bytes).tableCrc };
+    const blob = { info, bytes, checksum: checksumsOf(info.blobId, bytes).tableCrc };
     return new Promise((respond) => {
-      if (this.#waiting.push({ deposit, blob, respond }) === 1) void this.#beginSoon();
+      if (this.#queue.push({ deposit, blob, respond }) === 1) void this.#scheduleFlush();
     });
   }
 
   /** Messages and syncs cost the same for one deposit and for many, so what comes while copies are made shares the next ones. */
-  async #beginSoon(): Promise<void> {
+  async #scheduleFlush(): Promise<void> {
     if (this.#storing !== undefined) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const cancel = this.#options.clock.after(maxHoldMs, resolve);
       await Promise.race([this.#storing, promise]);
       cancel();
     }
-    this.#gathering.after(() => this.#begin());
+    this.#coalescer.schedule(() => this.#flush());
   }
 
-  #begin(): void {
-    const writes = this.#waiting;
-    this.#waiting = [];
-    this.#gathering.took(writes.length);
+  #flush(): void {
+    const writes = this.#queue;
+    this.#queue = [];
+    this.#coalescer.recordBatchSize(writes.length);
     const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
-    const batches = [...groups.values()].flatMap((group) => [...bounded(group)]);
+    const batches = [...groups.values()].flatMap((group) => [...splitByLimits(group)]);
     const storing = Promise.all(batches.map((batch) => this.#run(batch))).then(() => {
       if (this.#storing === storing) this.#storing = undefined;
     });
@@ -89,7 +89,7 @@ export class DepositBatches {
       for (const { respond } of batch) respond(failure);
     };
     try {
-      commitAll(this.#options, await store(this.#options, batch)).catch(fail);
+      commitDeposits(this.#options, await storeBatch(this.#options, batch)).catch(fail);
     } catch (error) {
       fail(error);
     }
@@ -97,36 +97,39 @@ export class DepositBatches {
 }
 
 /** Makes the copies, and returns the writes that have enough. The others go on alone. */
-async function store(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
-  const writes = place(options, batch);
+async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
+  const writes = placeBatch(options, batch);
   const [first] = writes;
   if (first === undefined) return [];
   const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);
-  const leave = await options.clients.travelling.enter(first.plan.clientId, sizeBytes, {
-    whenLeft: whenAllLeft(writes),
+  const release = await options.clients.transferMemory.acquire(first.plan.clientId, sizeBytes, {
+    onAbort: onAllAborted(writes),
   });
-  const copies = await storeCopies(options, writes).finally(leave);
+  const copies = await storeSmallCopies(options, writes).finally(release);
   const stored: BatchedDeposit[] = [];
   for (const [at, write] of writes.entries()) {
     const { deposit, plan, blob, respond } = write;
-    const made = copies[at] as DurableCopies;
+    const durable = copies[at] as DurableCopies;
     // The files of an archive would push out what clients read.
-    if (deposit.request.batch === undefined) options.recent.keep(plan.blobId, blob.bytes);
-    if (hasEnough(options, plan, made)) stored.push({ deposit, plan, made, respond });
-    else respond(storeOnSpares(options, write, made).then((more) => commit(options, { deposit, plan, made: more })));
+    if (deposit.request.batch === undefined) options.blobCache.put(plan.blobId, blob.bytes);
+    if (hasEnoughCopies(options, plan, durable)) stored.push({ deposit, plan, durable, respond });
+    else
+      respond(
+        storeOnSpares(options, write, durable).then((more) => commitDeposit(options, { deposit, plan, durable: more })),
+      );
   }
   return stored;
 }
 
 /** Chooses the same nodes for all, so that each gets one message. Refuses the writes for which there are too few. */
-function place(options: DepotOptions, batch: readonly Write[]): readonly PlacedWrite[] {
+function placeBatch(options: ServiceOptions, batch: readonly Write[]): readonly PlacedWrite[] {
   const largest = batch.reduce((one, other) => (other.blob.bytes.length > one.blob.bytes.length ? other : one));
-  const { blobId, sizeBytes } = largest.blob.facts;
+  const { blobId, sizeBytes } = largest.blob.info;
   const shared = chooseNodesFor(options, largest.deposit.request.grant, blobId, sizeBytes);
   const placed: PlacedWrite[] = [];
   for (const { deposit, blob, respond } of batch) {
     try {
-      placed.push({ deposit, blob, respond, plan: deposit.plan(blob.facts.blobId, blob.facts.sizeBytes, shared) });
+      placed.push({ deposit, blob, respond, plan: deposit.plan(blob.info.blobId, blob.info.sizeBytes, shared) });
     } catch (error) {
       respond(Promise.reject(error));
     }
@@ -134,7 +137,7 @@ function place(options: DepotOptions, batch: readonly Write[]): readonly PlacedW
   return placed;
 }
 
-function* bounded(writes: readonly Write[]): Generator<readonly Write[]> {
+function* splitByLimits(writes: readonly Write[]): Generator<readonly Write[]> {
   let [from, sizeBytes] = [0, 0];
   for (const [at, { blob }] of writes.entries()) {
     if (at - from === maxWrites || sizeBytes + blob.bytes.length > maxBytes) {
@@ -147,13 +150,13 @@ function* bounded(writes: readonly Write[]): Generator<readonly Write[]> {
 }
 
 /** A batch stops waiting for memory when the last of its clients has left. */
-function whenAllLeft(writes: readonly PlacedWrite[]): WhenLeft {
-  return (onLeft) => {
-    const clients = new Set(writes.map(({ plan }) => plan.whenLeft));
+function onAllAborted(writes: readonly PlacedWrite[]): OnAbort {
+  return (listener) => {
+    const clients = new Set(writes.map(({ plan }) => plan.onAbort));
     let waiting = clients.size;
-    const ends = [...clients].map((whenLeft) => whenLeft?.(() => --waiting === 0 && onLeft()));
+    const unsubscribers = [...clients].map((onAbort) => onAbort?.(() => --waiting === 0 && listener()));
     return () => {
-      for (const end of ends) end?.();
+      for (const unsubscribe of unsubscribers) unsubscribe?.();
     };
   };
 }

@@ -1,7 +1,7 @@
 import { isHidden } from "../catalog/names.ts";
-import { standingOf } from "./file-standing.ts";
+import { healthOf } from "./file-standing.ts";
 import type { Grant } from "./grant.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { FileEvent } from "./types.ts";
 
 /**
@@ -9,17 +9,18 @@ import type { FileEvent } from "./types.ts";
  * called. New files that have all replicas from the start are not reported.
  */
 export function fileEvents(
-  options: Pick<DepotOptions, "replication" | "gossip">,
+  options: Pick<ServiceOptions, "replication" | "gossip">,
   grant: Grant,
   listener: (event: FileEvent) => void,
 ): () => void {
   return options.replication.files.watch(grant.clientId, undefined, (change) => {
-    if (change.after === undefined || isHidden(change.after.name) || !grant.reaches(change.after.name)) return;
+    if (change.after === undefined || isHidden(change.after.name) || !grant.covers(change.after.name)) return;
     const { before, after } = change;
     const isNew = before?.blob.blobId !== after.blob.blobId;
-    const { state, placement } = standingOf(options, after);
+    const { state, placement } = healthOf(options, after);
     if (isNew && state === "safe") return;
-    const countOf = (...states: readonly string[]) => placement.filter((each) => states.includes(each.state)).length;
+    const countOf = (...states: readonly string[]) =>
+      placement.filter((replica) => states.includes(replica.state)).length;
     const { name, version, replicas } = after;
     const [present, missing] = [countOf("present"), countOf("missing", "damaged")];
     listener({ type: "file", name, version, replicas, present, missing, state });

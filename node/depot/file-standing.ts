@@ -1,64 +1,71 @@
 import type { NodeId } from "../base/ids.ts";
 import type { FileRecord } from "../catalog/types.ts";
-import { type FileState, type Nodes, type Reach, reachOf, remedyOf, stateOf } from "../upkeep/file-state.ts";
+import {
+  type ClusterView,
+  type FileState,
+  fileStateOf,
+  type Reachability,
+  reachabilityOf,
+  remedyOf,
+} from "../upkeep/file-state.ts";
 import { verifiedAt } from "../upkeep/verified-at.ts";
-import type { DepotOptions } from "./options.ts";
-import { ScrubRounds } from "./scrub-rounds.ts";
-import type { FileStanding, PlacedReplica, Standings } from "./standing.ts";
+import type { ServiceOptions } from "./options.ts";
+import { ScrubGroups } from "./scrub-rounds.ts";
+import type { FileHealth, HealthView, ReplicaHealth } from "./standing.ts";
 
-type Known = Pick<DepotOptions, "replication" | "gossip">;
+type HealthOptions = Pick<ServiceOptions, "replication" | "gossip">;
 
 /** The nodes as this one knows them now. */
-export function nodesNow({ replication, gossip }: Known): Nodes {
+export function currentNodes({ replication, gossip }: HealthOptions): ClusterView {
   return {
     members: replication.members(),
-    heard: (node) => gossip.of(node),
+    gossipOf: (node) => gossip.of(node),
     // What a node has is not known either before its disk was compared with a restored catalog.
     isSilent: (node) => gossip.isSilent(node) || gossip.of(node)?.status.isCompared === false,
   };
 }
 
-export function stateNow(options: Known, file: Pick<FileRecord, "replicas" | "holders">): FileState {
-  const nodes = nodesNow(options);
-  return stateOf(file, (node) => reachOf(nodes, node));
+export function currentFileState(options: HealthOptions, file: Pick<FileRecord, "replicas" | "holders">): FileState {
+  const nodes = currentNodes(options);
+  return fileStateOf(file, (node) => reachabilityOf(nodes, node));
 }
 
-type Placed = Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">;
+type PlacedFile = Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">;
 
 /** The state of a file, and of each of its holders in their order. */
-export function standingOf(options: Known, file: Placed): FileStanding {
-  return standingsNow(options).of(file);
+export function healthOf(options: HealthOptions, file: PlacedFile): FileHealth {
+  return currentHealthView(options).of(file);
 }
 
 /** The same for many files, with the state of each node read once. */
-export function standingsNow(options: Known): Standings {
-  return standingsBy(nodesNow(options));
+export function currentHealthView(options: HealthOptions): HealthView {
+  return healthViewOf(currentNodes(options));
 }
 
-export function standingsBy({ members, heard, isSilent }: Nodes): Standings {
-  const ofMembers = (node: NodeId) => (members.some(({ id }) => id === node) ? heard(node) : undefined);
-  const nodes: Nodes = { members, heard: oncePerNode(ofMembers), isSilent: oncePerNode(isSilent) };
-  const reach = oncePerNode((node) => reachOf(nodes, node));
-  let rounds: ScrubRounds | undefined;
+export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): HealthView {
+  const ofMembers = (node: NodeId) => (members.some(({ id }) => id === node) ? gossipOf(node) : undefined);
+  const nodes: ClusterView = { members, gossipOf: memoizeByNode(ofMembers), isSilent: memoizeByNode(isSilent) };
+  const reach = memoizeByNode((node) => reachabilityOf(nodes, node));
+  let scrubGroups: ScrubGroups | undefined;
   return {
-    of: (file) => standingAmong(nodes, reach, file),
-    roundsOf(bytes, at, createdAt) {
-      rounds ??= new ScrubRounds(members.flatMap(({ id }) => nodes.heard(id)?.status.scrub ?? []));
-      return rounds.of(bytes, at, createdAt);
+    of: (file) => computeHealth(nodes, reach, file),
+    scrubGroupOf(bytes, at, createdAt) {
+      scrubGroups ??= new ScrubGroups(members.flatMap(({ id }) => nodes.gossipOf(id)?.status.scrub ?? []));
+      return scrubGroups.groupOf(bytes, at, createdAt);
     },
   };
 }
 
-function standingAmong(nodes: Nodes, reach: (node: NodeId) => Reach, file: Placed): FileStanding {
+function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability, file: PlacedFile): FileHealth {
   // Read once, because a file of a list decodes them at each access.
   const { replicas, holders, createdAt } = file;
   const { blobId } = file.blob;
-  const state = stateOf({ replicas, holders }, reach);
-  const placement = holders.map((holder): PlacedReplica => {
+  const state = fileStateOf({ replicas, holders }, reach);
+  const placement = holders.map((holder): ReplicaHealth => {
     const { node } = holder;
     if (holder.state === "missing")
       return { node, state: holder.damaged ? "damaged" : "missing", verifiedAt: undefined };
-    const since = verifiedAt(nodes.heard(node)?.status.scrub, blobId);
+    const since = verifiedAt(nodes.gossipOf(node)?.status.scrub, blobId);
     // A round that began before the file existed did not verify it.
     const isOlder = since !== undefined && since < createdAt;
     return { node, state: reach(node) === "here" ? "present" : "away", verifiedAt: isOlder ? undefined : since };
@@ -66,10 +73,10 @@ function standingAmong(nodes: Nodes, reach: (node: NodeId) => Reach, file: Place
   return { state, remedy: remedyOf({ replicas, holders }, state, nodes), placement };
 }
 
-function oncePerNode<T>(ask: (node: NodeId) => T): (node: NodeId) => T {
-  const answers = new Map<NodeId, T>();
+function memoizeByNode<T>(compute: (node: NodeId) => T): (node: NodeId) => T {
+  const cache = new Map<NodeId, T>();
   return (node) => {
-    if (!answers.has(node)) answers.set(node, ask(node));
-    return answers.get(node) as T;
+    if (!cache.has(node)) cache.set(node, compute(node));
+    return cache.get(node) as T;
   };
 }

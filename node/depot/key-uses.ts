@@ -7,7 +7,7 @@ import type { CatalogView, Command, WallMs } from "../catalog/types.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { Grant } from "./grant.ts";
 
-export interface KeyUsesOptions {
+export interface KeyUseRecorderOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -16,19 +16,19 @@ export interface KeyUsesOptions {
 }
 
 const hourMs = 3_600_000;
-const gatherMs = 60_000;
-const mostAtOnce = 1000;
+const flushIntervalMs = 60_000;
+const maxUsesPerCommand = 1000;
 
 /**
  * When clients and keys were last used. The catalog has the hour; so a door gathers what it does not have yet, and notes
  * that in the log by one command a minute at most.
  */
-export class KeyUses {
-  readonly #options: KeyUsesOptions;
-  readonly #unknown = new Map<KeyId, WallMs>();
+export class KeyUseRecorder {
+  readonly #options: KeyUseRecorderOptions;
+  readonly #pending = new Map<KeyId, WallMs>();
   #cancel: (() => void) | undefined;
 
-  constructor(options: KeyUsesOptions) {
+  constructor(options: KeyUseRecorderOptions) {
     this.#options = options;
     options.closing.addEventListener("abort", () => this.#cancel?.(), { once: true });
   }
@@ -37,19 +37,19 @@ export class KeyUses {
   add({ client, key }: Pick<Grant, "client" | "key">): void {
     const nowMs = this.#options.clock.wallMs();
     const at = nowMs - (nowMs % hourMs);
-    this.#note(client.clientId, client.usedAt, at);
-    if (key !== undefined) this.#note(key.keyId, key.usedAt, at);
+    this.#record(client.clientId, client.usedAt, at);
+    if (key !== undefined) this.#record(key.keyId, key.usedAt, at);
   }
 
-  #note(id: KeyId, known: WallMs | undefined, at: WallMs): void {
-    if (known !== undefined && known >= at) return;
-    this.#unknown.set(id, at);
+  #record(id: KeyId, recordedAt: WallMs | undefined, at: WallMs): void {
+    if (recordedAt !== undefined && recordedAt >= at) return;
+    this.#pending.set(id, at);
     const { clock, closing } = this.#options;
-    if (!closing.aborted) this.#cancel ??= clock.after(gatherMs, () => void this.#tell());
+    if (!closing.aborted) this.#cancel ??= clock.after(flushIntervalMs, () => void this.#flush());
   }
 
   /** What fails or is too much for one command comes with the next. */
-  async #tell(): Promise<void> {
+  async #flush(): Promise<void> {
     this.#cancel = undefined;
     await this.#propose().catch((error: unknown) => {
       this.#options.logger.debug({ err: error }, "uses of keys are noted later");
@@ -60,12 +60,12 @@ export class KeyUses {
     const { replication } = this.#options;
     const { catalog } = replication;
     // Other doors may have noted them meanwhile.
-    for (const [keyId, at] of this.#unknown) if (lastUseOf(catalog, keyId) >= at) this.#unknown.delete(keyId);
-    const uses = [...this.#unknown].slice(0, mostAtOnce).map(([keyId, at]) => ({ keyId, at }));
+    for (const [keyId, at] of this.#pending) if (lastUseOf(catalog, keyId) >= at) this.#pending.delete(keyId);
+    const uses = [...this.#pending].slice(0, maxUsesPerCommand).map(([keyId, at]) => ({ keyId, at }));
     const command: Command = { type: "note-uses", uses };
     if (uses.length === 0 || levelOfCommand(command) > readLevel(catalog)) return;
     await replication.propose(command);
-    for (const { keyId, at } of uses) if (this.#unknown.get(keyId) === at) this.#unknown.delete(keyId);
+    for (const { keyId, at } of uses) if (this.#pending.get(keyId) === at) this.#pending.delete(keyId);
   }
 }
 

@@ -8,21 +8,13 @@
 
 import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { holdsAt } from "../catalog/level.ts";
-import { rankBeside } from "../catalog/placement.ts";
+import { hasFeature } from "../catalog/level.ts";
+import { rankAdditional } from "../catalog/placement.ts";
 import { readFile, readLevel } from "../catalog/tables.ts";
-import type { BlobFacts, FileRecord } from "../catalog/types.ts";
+import type { BlobInfo, FileRecord } from "../catalog/types.ts";
 import type { LinkedParts } from "../storage/holder.ts";
-import {
-  addCopies,
-  attemptEach,
-  type CopyPlan,
-  copyOf,
-  type DurableCopies,
-  noteFailures,
-  tooFewCopies,
-} from "./copies.ts";
-import type { DepotOptions } from "./options.ts";
+import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
+import type { ServiceOptions } from "./options.ts";
 import type { DepositRequest } from "./types.ts";
 
 /**
@@ -30,7 +22,7 @@ import type { DepositRequest } from "./types.ts";
  * the upload's own file: that ranking is the same at every node, and does not drift as the parts fill the disks.
  */
 export function planForUpload(
-  options: DepotOptions,
+  options: ServiceOptions,
   plan: CopyPlan,
   { completes, spool }: Pick<DepositRequest, "completes" | "spool">,
 ): CopyPlan {
@@ -39,11 +31,12 @@ export function planForUpload(
   const upload = completes && readFile(replication.catalog, plan.clientId, completes.name);
   if (upload === undefined) return plan;
   const members = replication.members();
-  const isUsable = (node: NodeId) => plan.takers.includes(node) && members.some(({ id, away }) => id === node && !away);
+  const isUsable = (node: NodeId) =>
+    plan.candidates.includes(node) && members.some(({ id, away }) => id === node && !away);
   const first = upload.holders.map(({ node }) => node).filter(isUsable);
-  const others = plan.takers.filter((node) => !first.includes(node));
-  const takers = [...first, ...rankBeside(members, others, first)];
-  return { ...plan, takers, ranking: [...new Set([...takers, ...plan.ranking])] };
+  const others = plan.candidates.filter((node) => !first.includes(node));
+  const candidates = [...first, ...rankAdditional(members, others, first)];
+  return { ...plan, candidates, ranking: [...new Set([...candidates, ...plan.ranking])] };
 }
 
 /**
@@ -52,39 +45,39 @@ export function planForUpload(
  * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
  */
 export async function linkReplicas(
-  options: DepotOptions,
+  options: ServiceOptions,
   plan: CopyPlan,
   parts: readonly FileRecord[],
 ): Promise<DurableCopies | undefined> {
   const hasAll = (node: NodeId) =>
     parts.every(({ holders }) => holders.some((holder) => holder.node === node && holder.state === "present"));
-  const nodes = rankBeside(options.replication.members(), plan.takers.filter(hasAll), []).slice(0, plan.count);
-  if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.takers.length)) return undefined;
-  const facts = parts.map(({ blob }) => blob);
-  const linked = await linkOnAll(options, plan, nodes, facts);
+  const nodes = rankAdditional(options.replication.members(), plan.candidates.filter(hasAll), []).slice(0, plan.count);
+  if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
+  const partInfos = parts.map(({ blob }) => blob);
+  const linked = await linkOnAll(options, plan, nodes, partInfos);
   if (linked === undefined) return undefined;
   const { sha256, checksum } = linked[0] ?? {};
   invariant(sha256 !== undefined, () => `no holder hashed blob ${plan.blobId}`);
-  const sizeBytes = facts.reduce((sum, part) => sum + part.sizeBytes, 0);
-  const blob: BlobFacts = { blobId: plan.blobId, sizeBytes, sha256 };
-  const committed = await attemptEach(linked, (each) => each.commit(blob, checksum));
+  const sizeBytes = partInfos.reduce((sum, part) => sum + part.sizeBytes, 0);
+  const blob: BlobInfo = { blobId: plan.blobId, sizeBytes, sha256 };
+  const committed = await tryEach(linked, (each) => each.commit(blob, checksum));
   const copies = committed.succeeded.map(({ target, result }) => copyOf(plan, { node: target.node, staged: result }));
   const failed = committed.failed.map(({ target, error }) => ({ node: target.node, error }));
-  noteFailures(options, failed);
+  logFailures(options, failed);
   if (copies.length === 0) throw tooFewCopies(plan, 0, failed);
-  return await addCopies(options, plan, { blob, copies, failed }, plan.enough);
+  return await addCopies(options, plan, { blob, copies, failed }, plan.minCopies);
 }
 
 /** The first node hashes. Undefined as soon as one fails. */
 async function linkOnAll(
-  { self, holder, peers, logger }: DepotOptions,
+  { self, holder, peers, logger }: ServiceOptions,
   { blobId }: CopyPlan,
   nodes: readonly NodeId[],
-  parts: readonly BlobFacts[],
+  parts: readonly BlobInfo[],
 ): Promise<readonly LinkedParts[] | undefined> {
   const failure = new AbortController();
   const { signal } = failure;
-  const { succeeded, failed } = await attemptEach(nodes, async (node) => {
+  const { succeeded, failed } = await tryEach(nodes, async (node) => {
     const request = { blobId, parts, hashes: node === nodes[0] };
     try {
       return await (node === self ? holder.linkParts(request, signal) : peers.linkParts(node, request, signal));
@@ -96,10 +89,10 @@ async function linkOnAll(
   });
   const linked = succeeded.map(({ result }) => result);
   if (failed.length === 0) return linked;
-  await attemptEach(linked, (each) => each.abort());
+  await tryEach(linked, (each) => each.abort());
   return undefined;
 }
 
-function mayLink({ replication }: DepotOptions): boolean {
-  return holdsAt(readLevel(replication.catalog), "blobs may be linked");
+function mayLink({ replication }: ServiceOptions): boolean {
+  return hasFeature(readLevel(replication.catalog), "linkedBlobs");
 }

@@ -11,7 +11,7 @@ export interface ListRequest {
   /** Includes hidden names, for the door that made them. */
   readonly withHidden?: boolean;
   /** Whether the client has left; left out: the list is always completed. */
-  hasLeft?(): boolean;
+  isAborted?(): boolean;
 }
 export interface ListPage {
   readonly records: readonly FileRecord[];

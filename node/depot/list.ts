@@ -1,8 +1,8 @@
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
-import type { Turns } from "../base/turns.ts";
+import type { TickLimiter } from "../base/turns.ts";
 import { configuredBuckets } from "../catalog/folders/lookup.ts";
-import { afterFilePrefix, fileRange, keyAfter, parseNameIn } from "../catalog/keys.ts";
+import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
 import { readClient } from "../catalog/tables.ts";
 import type { CatalogReader, FileRecord } from "../catalog/types.ts";
@@ -14,7 +14,7 @@ const plainRows = 1024;
 /** Rows read first where groups may make most of them superfluous; then fewer while one group has them all, else more. */
 const groupedRows = 64;
 /** Fewer cost no less: ten rows take as long as the read itself. */
-const fewestRows = 8;
+const minRows = 8;
 
 /** One line of a list: a file, or a group of files by what their names have in common. */
 type ListEntry =
@@ -31,17 +31,17 @@ type ListEntry =
  */
 export async function list(
   catalog: CatalogReader,
-  turns: Turns,
+  ticks: TickLimiter,
   request: ListRequest | SearchRequest,
 ): Promise<ListPage> {
-  if (isSearch(request)) return await search(catalog, turns, request);
+  if (isSearch(request)) return await search(catalog, ticks, request);
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
   let last: ListEntry | undefined;
-  const files = entriesOf(catalog, turns, request);
+  const files = entriesOf(catalog, ticks, request);
   const isTopLevel = request.delimiter === "/" && !request.prefix.includes("/");
-  for await (const some of isTopLevel ? withBuckets(catalog, request, files) : files) {
-    for (const entry of some) {
+  for await (const chunk of isTopLevel ? withBuckets(catalog, request, files) : files) {
+    for (const entry of chunk) {
       // One more than asked for tells that there is a next page.
       if (records.length + prefixes.length === request.limit) return { records, prefixes, next: last && textOf(last) };
       if (entry.type === "record") records.push(entry.record);
@@ -58,13 +58,13 @@ async function* withBuckets(
   { grant, prefix, after, limit }: ListRequest,
   files: AsyncIterable<readonly ListEntry[]>,
 ): AsyncGenerator<readonly ListEntry[]> {
-  const within = grant.within(prefix);
-  if (within === undefined || readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
-  const buckets = await configuredBuckets(catalog, grant.clientId, { prefix: within, after, limit: limit + 1 });
+  const allowedPrefix = grant.narrowPrefix(prefix);
+  if (allowedPrefix === undefined || readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
+  const buckets = await configuredBuckets(catalog, grant.clientId, { prefix: allowedPrefix, after, limit: limit + 1 });
   const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
-  for await (const some of files) {
+  for await (const chunk of files) {
     const merged: ListEntry[] = [];
-    for (const entry of some) {
+    for (const entry of chunk) {
       for (let next = pending.at(-1); next !== undefined; next = pending.at(-1)) {
         const order = Buffer.compare(Buffer.from(textOf(next)), Buffer.from(textOf(entry)));
         if (order > 0) break;
@@ -81,31 +81,31 @@ async function* withBuckets(
 /** Some at a time, each time in a turn of its own. */
 async function* entriesOf(
   catalog: CatalogReader,
-  turns: Turns,
+  ticks: TickLimiter,
   request: ListRequest,
 ): AsyncGenerator<readonly ListEntry[]> {
   const { grant, prefix, after, limit } = request;
   const { clientId } = grant;
-  const within = request.withHidden === true && grant.reaches(prefix) ? prefix : grant.within(prefix);
-  if (within === undefined) return;
-  const bounds = fileRange(clientId, within, after);
-  const mostRows = Math.min(limit + 1, plainRows);
-  let rowsAtOnce = request.delimiter === undefined ? mostRows : Math.min(mostRows, groupedRows);
+  const allowedPrefix = request.withHidden === true && grant.covers(prefix) ? prefix : grant.narrowPrefix(prefix);
+  if (allowedPrefix === undefined) return;
+  const bounds = fileRange(clientId, allowedPrefix, after);
+  const maxRows = Math.min(limit + 1, plainRows);
+  let rowsPerRead = request.delimiter === undefined ? maxRows : Math.min(maxRows, groupedRows);
   let from = bounds.from;
   // The page before ended with this very group.
   if (after !== undefined && groupOf(after, request) === after) {
-    const behind = afterFilePrefix(clientId, after);
-    if (Buffer.compare(behind, from) > 0) from = behind;
+    const afterGroup = afterFilePrefix(clientId, after);
+    if (Buffer.compare(afterGroup, from) > 0) from = afterGroup;
   }
   while (Buffer.compare(from, bounds.before) < 0) {
-    const rows = await catalog.range({ from, before: bounds.before, limit: rowsAtOnce });
-    await turns.next();
-    if (request.hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    const rows = await catalog.range({ from, before: bounds.before, limit: rowsPerRead });
+    await ticks.acquire();
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     const entries: ListEntry[] = [];
     let seek: Uint8Array | undefined;
     for (const row of rows) {
       if (seek !== undefined && Buffer.compare(row.key, seek) < 0) continue;
-      const name = request.delimiter === undefined ? undefined : parseNameIn(row.key);
+      const name = request.delimiter === undefined ? undefined : parseFileKeyName(row.key);
       const group = name && groupOf(name, request);
       seek = group === undefined ? undefined : afterFilePrefix(clientId, group);
       entries.push(
@@ -116,9 +116,9 @@ async function* entriesOf(
     }
     yield entries;
     const lastKey = rows.at(-1)?.key;
-    if (rows.length < rowsAtOnce || lastKey === undefined) return;
-    rowsAtOnce =
-      entries.length > 1 ? Math.min(mostRows, 2 * rowsAtOnce) : Math.max(fewestRows, Math.floor(rowsAtOnce / 2));
+    if (rows.length < rowsPerRead || lastKey === undefined) return;
+    rowsPerRead =
+      entries.length > 1 ? Math.min(maxRows, 2 * rowsPerRead) : Math.max(minRows, Math.floor(rowsPerRead / 2));
     from = seek !== undefined && Buffer.compare(lastKey, seek) < 0 ? seek : keyAfter(lastKey);
   }
 }

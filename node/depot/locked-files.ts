@@ -18,7 +18,7 @@ export class LockedFiles {
   }
 
   /** Whether the file is locked, and then counts. */
-  takes(file: Pick<FileRecord, "attributes">): boolean {
+  addIfLocked(file: Pick<FileRecord, "attributes">): boolean {
     if (!isLocked(file, this.#at)) return false;
     this.#count += 1;
     if (file.attributes?.isHeld === true) this.#held += 1;
@@ -27,11 +27,11 @@ export class LockedFiles {
   }
 
   /** Undefined where none stays. */
-  refusal(whatFollows: string): DepositoError | undefined {
+  refusal(advice: string): DepositoError | undefined {
     if (this.#count === 0) return undefined;
     const until = this.#untilMs > 0 ? `, the last until ${new Date(this.#untilMs).toISOString()}` : "";
     const held = this.#held > 0 ? `, ${this.#held} of them until the client ends their legal hold` : "";
     const what = this.#count === 1 ? "1 locked version stays" : `${this.#count} locked versions stay`;
-    return new DepositoError("forbidden", `${what}${until}${held}: ${whatFollows}`);
+    return new DepositoError("forbidden", `${what}${until}${held}: ${advice}`);
   }
 }

@@ -2,7 +2,7 @@
  * Changes of the group by an operator. Each verb returns when the log has decided the change; the leader then
  * carries it out, and `clusterStatus` shows the progress.
  */
-import { addressText, isEveryAddress } from "../base/addresses.ts";
+import { formatAddress, isWildcardAddress } from "../base/addresses.ts";
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
@@ -14,13 +14,13 @@ import { refusalError } from "../catalog/refusal-error.ts";
 import { clientOfRow, readLevel } from "../catalog/tables.ts";
 import type { Address, CatalogReader } from "../catalog/types.ts";
 import type { Hello } from "../peers/calls/hello.ts";
-import { levelForAll } from "../upkeep/leader/group-level.ts";
+import { highestCommonLevel } from "../upkeep/leader/group-level.ts";
 import { membershipOf } from "./cluster-status.ts";
-import type { DepotOptions } from "./options.ts";
-import { type AskedOfGroup, commandsOfMemberChange, type MemberCommand, orderOnce } from "./order-once.ts";
+import type { ServiceOptions } from "./options.ts";
+import { type MemberCommand, type MembershipContext, memberChangeIdempotency, proposeOnce } from "./order-once.ts";
 import type { NodeMembership } from "./types.ts";
 
-const clientsAtOnce = 256;
+const clientsPerRead = 256;
 
 /**
  * Adds the blank node that answers at `peer`. The operator names its id, so that a wrong address adds no other node.
@@ -28,26 +28,28 @@ const clientsAtOnce = 256;
  *   `already-a-member`, `node-busy`, `no-quorum`.
  */
 export function addMember(
-  options: DepotOptions,
+  options: ServiceOptions,
   id: NodeId,
   peer: Address,
-  asked: AskedOfGroup = {},
+  context: MembershipContext = {},
 ): Promise<NodeMembership> {
-  return change(options, id, { ...asked, said: ["add", addressText(peer)] }, () => addition(options, id, peer));
+  return changeMembership(options, id, { ...context, fingerprint: ["add", formatAddress(peer)] }, () =>
+    buildAddCommand(options, id, peer),
+  );
 }
 
-async function addition(options: DepotOptions, id: NodeId, peer: Address): Promise<MemberCommand> {
-  if (isEveryAddress(peer.host))
+async function buildAddCommand(options: ServiceOptions, id: NodeId, peer: Address): Promise<MemberCommand> {
+  if (isWildcardAddress(peer.host))
     throw new DepositoError(
       "node-mismatch",
       `${peer.host} leads each node to itself: name an address at which the others reach ${id}`,
     );
   const { self, roster, level = firstLevel } = await hello(options, peer);
   if (self.id !== id)
-    throw new DepositoError("node-mismatch", `at ${addressText(peer)} answers node ${self.id}, not ${id}`);
-  const known = options.replication.members().find((member) => member.id === id);
+    throw new DepositoError("node-mismatch", `at ${formatAddress(peer)} answers node ${self.id}, not ${id}`);
+  const existing = options.replication.members().find((member) => member.id === id);
   // For a present member the log itself refuses.
-  if (roster !== undefined && known?.incarnation !== self.incarnation)
+  if (roster !== undefined && existing?.incarnation !== self.incarnation)
     throw new DepositoError(
       "node-mismatch",
       `node ${id} has the data directory of a former membership: stop it, empty the directory, and start it again`,
@@ -66,14 +68,16 @@ async function addition(options: DepotOptions, id: NodeId, peer: Address): Promi
  *   is up; `node-unreachable`: too few voters would be left that can be reached; `no-quorum`.
  */
 export function removeMember(
-  options: DepotOptions,
+  options: ServiceOptions,
   id: NodeId,
-  { acceptLoss, ...asked }: AskedOfGroup & { readonly acceptLoss: boolean },
+  { acceptLoss, ...context }: MembershipContext & { readonly acceptLoss: boolean },
 ): Promise<NodeMembership> {
-  return change(options, id, { ...asked, said: ["remove", acceptLoss] }, () => removal(options, id, acceptLoss));
+  return changeMembership(options, id, { ...context, fingerprint: ["remove", acceptLoss] }, () =>
+    buildRemoveCommand(options, id, acceptLoss),
+  );
 }
 
-async function removal(options: DepotOptions, id: NodeId, acceptLoss: boolean): Promise<MemberCommand> {
+async function buildRemoveCommand(options: ServiceOptions, id: NodeId, acceptLoss: boolean): Promise<MemberCommand> {
   requireVotersWithout(options, id);
   if (acceptLoss && options.gossip.of(id)?.alive === true && (await hasLocks(options.replication.catalog)))
     throw new DepositoError(
@@ -87,7 +91,7 @@ async function removal(options: DepotOptions, id: NodeId, acceptLoss: boolean): 
 async function hasLocks(catalog: CatalogReader): Promise<boolean> {
   const clients = clientRange(undefined);
   for (let { from } = clients; ; ) {
-    const rows = await catalog.range({ ...clients, from, limit: clientsAtOnce });
+    const rows = await catalog.range({ ...clients, from, limit: clientsPerRead });
     for (const { clientId } of rows.map(clientOfRow))
       if ((await allFolders(catalog, clientId)).some(({ rules }) => rules?.hasLocks === true)) return true;
     const last = rows.at(-1);
@@ -101,11 +105,11 @@ async function hasLocks(catalog: CatalogReader): Promise<boolean> {
  * @throws {DepositoError} `node-not-found`; `node-busy`: it is being removed, or no other node takes replicas; `no-quorum`.
  */
 export function drainMember(
-  options: DepotOptions,
+  options: ServiceOptions,
   id: NodeId,
-  { cancel, ...asked }: AskedOfGroup & { readonly cancel: boolean },
+  { cancel, ...context }: MembershipContext & { readonly cancel: boolean },
 ): Promise<NodeMembership> {
-  return change(options, id, { ...asked, said: ["drain", cancel] }, async () => {
+  return changeMembership(options, id, { ...context, fingerprint: ["drain", cancel] }, async () => {
     const member = options.replication.members().find((each) => each.id === id);
     if (member === undefined) throw new DepositoError("node-not-found", `there is no node ${id} in the group`);
     return { type: "drain-member", node: id, life: member.life, cancel };
@@ -116,14 +120,14 @@ export function drainMember(
  * Raises the group to the highest level that every node can follow, without waiting until all have been well for a while.
  * @throws {DepositoError} `node-mismatch`: a node is too old, or has not said what it can follow; `no-quorum`.
  */
-export async function raiseLevel({ replication, gossip }: DepotOptions): Promise<{ readonly level: number }> {
+export async function raiseLevel({ replication, gossip }: ServiceOptions): Promise<{ readonly level: number }> {
   const members = replication.members();
   const level = readLevel(replication.catalog);
-  const possible = levelForAll(members, (node) => gossip.of(node)) ?? level;
+  const possible = highestCommonLevel(members, (node) => gossip.of(node)) ?? level;
   if (possible > level) await replication.propose({ type: "raise-level", level: possible });
   else if (level < currentLevel) {
-    const ableFrom = (node: NodeId) => gossip.of(node)?.status.build?.level ?? firstLevel;
-    const older = members.filter(({ id, state }) => state !== "lost" && ableFrom(id) <= level).map(({ id }) => id);
+    const maxLevelOf = (node: NodeId) => gossip.of(node)?.status.build?.level ?? firstLevel;
+    const older = members.filter(({ id, state }) => state !== "lost" && maxLevelOf(id) <= level).map(({ id }) => id);
     throw new DepositoError(
       "node-mismatch",
       `the group stays at level ${level}, because ${older.join(", ")} can follow no other, or did not say so yet: install this ` +
@@ -134,18 +138,18 @@ export async function raiseLevel({ replication, gossip }: DepotOptions): Promise
 }
 
 /** Orders what `prepare` makes, unless the request was carried out before: another operator may have changed the group since. */
-async function change(
-  { replication }: DepotOptions,
+async function changeMembership(
+  { replication }: ServiceOptions,
   node: NodeId,
-  { key, hasLeft, said }: AskedOfGroup & { readonly said: readonly unknown[] },
+  { key, isAborted, fingerprint }: MembershipContext & { readonly fingerprint: readonly unknown[] },
   prepare: () => Promise<MemberCommand>,
 ): Promise<NodeMembership> {
   if (key !== undefined) await replication.barrier();
-  const commands = key === undefined ? undefined : commandsOfMemberChange(key, [node, ...said]);
-  if (commands?.former(replication.catalog) === undefined) {
-    const outcome = await orderOnce(replication, await prepare(), { hasLeft, commands }, "operator");
+  const idempotency = key === undefined ? undefined : memberChangeIdempotency(key, [node, ...fingerprint]);
+  if (idempotency?.storedResponse(replication.catalog) === undefined) {
+    const outcome = await proposeOnce(replication, await prepare(), { isAborted, idempotency }, "operator");
     if (outcome.type === "refused") throw refusalError(outcome);
-    invariant(outcome.type === "done", () => `${said.join(" ")} of ${node}: ${outcome.type}`);
+    invariant(outcome.type === "done", () => `${fingerprint.join(" ")} of ${node}: ${outcome.type}`);
   }
   const member = replication.members().find(({ id }) => id === node);
   // The membership has ended already, or another request has cancelled the change.
@@ -153,19 +157,19 @@ async function change(
   return { node, membership: membershipOf(member, replication.configuration()) };
 }
 
-async function hello({ peers }: DepotOptions, peer: Address): Promise<Hello> {
+async function hello({ peers }: ServiceOptions, peer: Address): Promise<Hello> {
   try {
     return await peers.hello(peer);
   } catch (error) {
     if (hasCode(error, "not-a-member")) throw new DepositoError("node-mismatch", error.message, { cause: error });
     if (!hasCode(error, "peer-unreachable") && !hasCode(error, "peer-refused")) throw error;
-    const detail = `no node can be spoken to at ${addressText(peer)}: start it first (${error.message})`;
+    const detail = `no node can be spoken to at ${formatAddress(peer)}: start it first (${error.message})`;
     throw new DepositoError("node-unreachable", detail, { cause: error });
   }
 }
 
 /** Refuses a removal after which no majority of voters could be reached, because the group would stop. */
-function requireVotersWithout({ self, replication, gossip }: DepotOptions, id: NodeId): void {
+function requireVotersWithout({ self, replication, gossip }: ServiceOptions, id: NodeId): void {
   const voters = stayingMembers(replication.members()).filter((member) => member.role === "voter" && member.id !== id);
   const silent = voters.filter((voter) => voter.id !== self && gossip.of(voter.id)?.alive !== true);
   if (voters.length === 0 || 2 * (voters.length - silent.length) > voters.length) return;

@@ -1,21 +1,21 @@
 import type { CatalogSnapshot } from "../storage/types.ts";
-import type { UploadFiles } from "../storage/uploads/upload-files.ts";
-import type { UpkeepOptions } from "../upkeep/options.ts";
+import type { UploadStore } from "../storage/uploads/upload-files.ts";
+import type { MaintenanceOptions } from "../upkeep/options.ts";
 import type { SealedSecrets } from "./sealed-secrets.ts";
 
 /** The dependencies of all verbs; each verb takes what it needs. */
-export interface DepotOptions extends UpkeepOptions {
+export interface ServiceOptions extends MaintenanceOptions {
   /** For a new file deposited without a count; never more than there are members. */
   readonly defaultReplicas: number;
   /** For how long the folders of new clients keep former versions, until they have another rule; 0 if left out. */
   readonly keepFormerMs?: number;
   /** The memory for small files that this door received or sent lately; 0: none. */
-  readonly recentBytes: number;
+  readonly blobCacheBytes: number;
   /** Free bytes of this node's disk, as last measured. */
   readonly freeBytes: () => number;
   /** The applied catalog as it stands now; must be closed. */
-  readonly frozenCatalog: () => Promise<CatalogSnapshot>;
-  readonly uploadFiles: UploadFiles;
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly uploadFiles: UploadStore;
   /** Undefined where no node of the configuration speaks S3. */
   readonly sealedSecrets?: SealedSecrets | undefined;
 }

@@ -2,27 +2,27 @@ import { DepositoError } from "../base/errors.ts";
 import { type BlobId, parseReplicaCount, type ReplicaCount, type Sha256 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isDerivedType, mediaTypeOf } from "../base/media-type.ts";
-import { type FileAttributes, fileAttributes, withoutNeedless } from "../catalog/attributes.ts";
+import { type FileAttributes, fileAttributes, withoutUnsupported } from "../catalog/attributes.ts";
 import { rulesOf } from "../catalog/folders/lookup.ts";
 import { storingMembers } from "../catalog/members.ts";
 import { fileTag, refuseByFile } from "../catalog/preconditions.ts";
 import { refusalError } from "../catalog/refusal-error.ts";
-import { enoughCopies } from "../catalog/replica-count.ts";
-import { usualCount } from "../catalog/rules.ts";
+import { writeQuorum } from "../catalog/replica-count.ts";
+import { defaultReplicaCount } from "../catalog/rules.ts";
 import { readFile, readLevel } from "../catalog/tables.ts";
 import type { CommandOf, FileRecord, Preconditions } from "../catalog/types.ts";
 import { tooLarge } from "./body-reader.ts";
-import { isUnconditional, type Sight } from "./change.ts";
-import { type ChosenNodes, chooseNodesFor, requireReserve, requireTakers } from "./choose-nodes.ts";
+import { isUnconditional, type ReadConsistency } from "./change.ts";
+import { type ChosenNodes, chooseNodesFor, requireCandidates, requireReserve } from "./choose-nodes.ts";
 import type { CopyPlan } from "./copies.ts";
 import type { DepositRequest } from "./file-requests.ts";
 import { planForUpload } from "./linked-copies.ts";
-import type { DepotOptions } from "./options.ts";
-import { foreseeQuota } from "./quota.ts";
+import type { ServiceOptions } from "./options.ts";
+import { precheckQuota } from "./quota.ts";
 import { parseCount } from "./replica-count.ts";
 
 /** A deposit's request without its body. */
-export type DepositHead = Omit<DepositRequest, "body" | "bodyAwaited" | "wantBody" | "declaredSha256">;
+export type DepositHead = Omit<DepositRequest, "body" | "expectsContinue" | "requestBody" | "declaredSha256">;
 
 /** What a command says about the bytes. */
 type BytesFields = Pick<CommandOf<"deposit">, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">;
@@ -32,34 +32,37 @@ const any = { type: "any" } as const;
 /** One attempt of a deposit: what the coordinator decides by its own catalog. It does no I/O, and the log checks all of it again. */
 export class PendingDeposit {
   readonly request: DepositHead;
-  readonly sight: Sight;
+  readonly consistency: ReadConsistency;
   /** The file that had the name when the attempt began. */
   readonly existing: FileRecord | undefined;
   /** The replica count that was requested, if any. */
   readonly count: ReplicaCount | undefined;
-  readonly #options: DepotOptions;
+  readonly #options: ServiceOptions;
   /** The type by name and bytes, once these were read. */
   #detectedType: string | undefined;
   /** Cached, because a checksum of the passing bytes can be read only once. */
   #attributes: FileAttributes | undefined;
 
   /** Admits the deposit. @throws {DepositoError} what the log would refuse it with, so that no bytes are sent in vain */
-  constructor(options: DepotOptions, request: DepositHead, sight: Sight) {
+  constructor(options: ServiceOptions, request: DepositHead, consistency: ReadConsistency) {
     const { replication, limits } = options;
-    const { grant, name, terms, declaredBytes: sizeBytes = 0, completes } = request;
+    const { grant, name, metadata, declaredBytes: sizeBytes = 0, completes } = request;
     this.#options = options;
     this.request = request;
-    this.sight = sight;
-    this.count = parseCount(terms.replicas, replication.members());
+    this.consistency = consistency;
+    this.count = parseCount(metadata.replicas, replication.members());
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
     // The log would not take them, and another node that keeps the parts of an upload would drop them.
-    if (terms.attributes !== undefined && fileAttributes.levelOf(withoutNeedless(terms.attributes, level)) > level)
+    if (
+      metadata.attributes !== undefined &&
+      fileAttributes.levelOf(withoutUnsupported(metadata.attributes, level)) > level
+    )
       throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
     this.existing = this.current();
     const refusal =
       refuseByFile(request.preconditions, this.existing, level) ??
-      foreseeQuota(options, grant, { name, sizeBytes, completes });
+      precheckQuota(options, grant, { name, sizeBytes, completes });
     if (refusal?.type === "refused") throw refusalError(refusal);
   }
 
@@ -79,7 +82,8 @@ export class PendingDeposit {
     const { replication, defaultReplicas } = this.#options;
     const { grant, name } = this.request;
     const wanted =
-      this.count ?? usualCount(rulesOf(replication.catalog, { clientId: grant.clientId, name }), file, defaultReplicas);
+      this.count ??
+      defaultReplicaCount(rulesOf(replication.catalog, { clientId: grant.clientId, name }), file, defaultReplicas);
     // The file's count may be from a time with more nodes. It stays, but there cannot be more copies than nodes.
     return Math.min(wanted, storingMembers(replication.members()).length);
   }
@@ -89,27 +93,27 @@ export class PendingDeposit {
    * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`
    */
   plan(blobId: BlobId, sizeBytes: number, shared?: ChosenNodes): CopyPlan {
-    const { grant, whenLeft, hasSent } = this.request;
+    const { grant, onAbort, hasUnreadBytes } = this.request;
     const count = this.copyCount(this.existing);
-    const enough = enoughCopies(count, this.#options.replication.members());
+    const minCopies = writeQuorum(count, this.#options.replication.members());
     const chosen =
-      shared !== undefined && shared.takers.length >= count
+      shared !== undefined && shared.candidates.length >= count
         ? shared
         : chooseNodesFor(this.#options, grant, blobId, sizeBytes);
-    const mostBytes = requireReserve(chosen, count);
-    requireTakers(chosen, enough, sizeBytes);
-    const { takers, ranking, lives } = chosen;
+    const maxBytes = requireReserve(chosen, count);
+    requireCandidates(chosen, minCopies, sizeBytes);
+    const { candidates, ranking, epochs } = chosen;
     const plan = {
       clientId: grant.clientId,
-      whenLeft,
-      hasSent,
+      onAbort,
+      hasUnreadBytes,
       blobId,
-      takers,
+      candidates,
       ranking,
-      lives,
+      epochs,
       count,
-      enough,
-      mostBytes,
+      minCopies,
+      maxBytes,
     };
     return planForUpload(this.#options, plan, this.request);
   }
@@ -121,15 +125,18 @@ export class PendingDeposit {
 
   /** Whether the type depends on more of the existing file than a precondition can check: then the read barrier comes first. */
   get needsBarrier(): boolean {
-    return !this.sight.isCertain && this.existing !== undefined && this.#detectedType !== undefined && !this.#keepsType;
+    return (
+      !this.consistency.isFresh && this.existing !== undefined && this.#detectedType !== undefined && !this.#keepsType
+    );
   }
 
   command(bytes: BytesFields): CommandOf<"deposit"> {
-    const { grant, name, terms, found, isNewVersion, completes, sparesFormer, isRevert } = this.request;
+    const { grant, name, metadata, computedAttributes, isNewVersion, completes, sparesFormer, isRevert } = this.request;
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
-    const contentType = terms.contentType ?? this.#typeToSet();
-    this.#attributes ??= found === undefined ? terms.attributes : { ...terms.attributes, ...found() };
+    const contentType = metadata.contentType ?? this.#typeToSet();
+    this.#attributes ??=
+      computedAttributes === undefined ? metadata.attributes : { ...metadata.attributes, ...computedAttributes() };
     return {
       type: "deposit",
       clientId: grant.clientId,
@@ -150,7 +157,7 @@ export class PendingDeposit {
 
   /** Whether the command can leave the type out, and make sure by a precondition that the existing file is still there. */
   get #keepsType(): boolean {
-    const isGuarded = !this.sight.isCertain && isUnconditional(this.request.preconditions);
+    const isGuarded = !this.consistency.isFresh && isUnconditional(this.request.preconditions);
     return isGuarded && this.#detectedType === this.existing?.contentType;
   }
 
@@ -167,7 +174,7 @@ export class PendingDeposit {
    */
   #preconditions(contentType: string | undefined): Preconditions {
     const { existing, request } = this;
-    if (this.sight.isCertain || !isUnconditional(request.preconditions)) return request.preconditions;
+    if (this.consistency.isFresh || !isUnconditional(request.preconditions)) return request.preconditions;
     if (existing === undefined) return { ifMatch: undefined, ifNoneMatch: any };
     const sameBytes = { type: "tags", tags: [fileTag(existing.blob.sha256)] } as const;
     return { ifMatch: contentType === undefined ? sameBytes : any, ifNoneMatch: undefined };

@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import type { BlobId } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/holder.ts";
 
-interface Kept {
+interface CachedBlob {
   readonly bytes: Uint8Array;
   /** From before they were copied. */
   readonly crc: number;
@@ -11,7 +11,7 @@ interface Kept {
 /** Larger blobs cost more to keep than a read of the disk costs. */
 const maxBlobBytes = 64 * 1024;
 /** What comes by the hundred is a folder, and would take the place of what clients read. */
-const mostTogether = 64;
+const maxCachedBatch = 64;
 /** The estimated memory of an entry besides its bytes. */
 const overheadBytes = 256;
 
@@ -23,7 +23,7 @@ const overheadBytes = 256;
  *   keep, find ──► young ──half full──► old ──► forgotten
  *                    ▲──────find──────────┘
  */
-export class RecentBlobs {
+export class BlobCache {
   readonly #halfBytes: number;
   #young: Generation;
   #old: Generation;
@@ -36,26 +36,26 @@ export class RecentBlobs {
   }
 
   /** The bytes of the blob, not to be written to; undefined when they are not here. */
-  find(blobId: BlobId): Uint8Array | undefined {
-    const young = this.#young.kept.get(blobId);
-    const kept = young ?? this.#old.kept.get(blobId);
-    if (kept === undefined) return undefined;
-    if (crc32(kept.bytes) !== kept.crc) {
-      this.#young.kept.delete(blobId);
-      this.#old.kept.delete(blobId);
+  get(blobId: BlobId): Uint8Array | undefined {
+    const young = this.#young.cached.get(blobId);
+    const cached = young ?? this.#old.cached.get(blobId);
+    if (cached === undefined) return undefined;
+    if (crc32(cached.bytes) !== cached.crc) {
+      this.#young.cached.delete(blobId);
+      this.#old.cached.delete(blobId);
       return undefined;
     }
-    if (young === undefined) this.#add(blobId, kept);
-    return kept.bytes;
+    if (young === undefined) this.#add(blobId, cached);
+    return cached.bytes;
   }
 
   /** Keeps a copy: the bytes often are a part of a much larger buffer. */
-  keep(blobId: BlobId, bytes: Uint8Array): void {
-    if (bytes.length > Math.min(maxBlobBytes, this.#halfBytes / 2) || this.#young.kept.has(blobId)) return;
+  put(blobId: BlobId, bytes: Uint8Array): void {
+    if (bytes.length > Math.min(maxBlobBytes, this.#halfBytes / 2) || this.#young.cached.has(blobId)) return;
     this.#add(blobId, { bytes, crc: crc32(bytes) });
   }
 
-  #add(blobId: BlobId, blob: Kept): void {
+  #add(blobId: BlobId, blob: CachedBlob): void {
     if (this.#young.add(blobId, blob)) return;
     this.#old = this.#young;
     this.#young = new Generation(this.#halfBytes);
@@ -65,7 +65,7 @@ export class RecentBlobs {
 
 /** Blobs that are forgotten together, in one buffer, because a buffer for each would cost more than its bytes. */
 class Generation {
-  readonly kept = new Map<BlobId, Kept>();
+  readonly cached = new Map<BlobId, CachedBlob>();
   readonly #maxBytes: number;
   #memory: Buffer | undefined;
   #usedBytes = 0;
@@ -75,32 +75,32 @@ class Generation {
   }
 
   /** Copies a blob in; false where there is no room left. */
-  add(blobId: BlobId, { bytes, crc }: Kept): boolean {
+  add(blobId: BlobId, { bytes, crc }: CachedBlob): boolean {
     const endBytes = this.#usedBytes + bytes.length;
-    if (endBytes + (this.kept.size + 1) * overheadBytes > this.#maxBytes) return false;
+    if (endBytes + (this.cached.size + 1) * overheadBytes > this.#maxBytes) return false;
     this.#memory ??= Buffer.allocUnsafeSlow(this.#maxBytes);
     this.#memory.set(bytes, this.#usedBytes);
-    this.kept.set(blobId, { bytes: this.#memory.subarray(this.#usedBytes, endBytes), crc });
+    this.cached.set(blobId, { bytes: this.#memory.subarray(this.#usedBytes, endBytes), crc });
     this.#usedBytes = endBytes;
     return true;
   }
 }
 
 /** The same holder, which also keeps what peers store here: it was just deposited, and clients may soon read it here. */
-export function keepingSmall(holder: LocalHolder, recent: RecentBlobs): LocalHolder {
+export function withBlobCache(holder: LocalHolder, blobCache: BlobCache): LocalHolder {
   return {
     openSink: (...blob) => holder.openSink(...blob),
     linkParts: (...request) => holder.linkParts(...request),
     async storeSmall(blobs) {
       const results = await holder.storeSmall(blobs);
-      if (blobs.length > mostTogether) return results;
-      for (const [at, { facts, bytes }] of blobs.entries())
-        if (results[at] !== undefined && !("failed" in results[at])) recent.keep(facts.blobId, bytes);
+      if (blobs.length > maxCachedBatch) return results;
+      for (const [at, { info, bytes }] of blobs.entries())
+        if (results[at] !== undefined && !("failed" in results[at])) blobCache.put(info.blobId, bytes);
       return results;
     },
     read: (blobId, range, buffers) => holder.read(blobId, range, buffers),
-    pull: (from, facts, onBytes) => holder.pull(from, facts, onBytes),
-    copy: (source, facts) => holder.copy(source, facts),
+    pull: (from, info, onBytes) => holder.pull(from, info, onBytes),
+    copy: (source, info) => holder.copy(source, info),
     discard: (blobIds) => holder.discard(blobIds),
   };
 }

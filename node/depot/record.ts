@@ -9,8 +9,8 @@ import type { Grant } from "./grant.ts";
  * @throws {DepositoError} `file-not-found`: the same for a missing file, another client's, and one that is not open to the key.
  */
 export function readRecord(catalog: CatalogView, grant: Grant, name: FileName): FileRecord {
-  const record = grant.reaches(name) ? readFile(catalog, grant.clientId, name) : undefined;
-  if (record === undefined || !grant.opens(record)) throw fileNotFound();
+  const record = grant.covers(name) ? readFile(catalog, grant.clientId, name) : undefined;
+  if (record === undefined || !grant.coversFile(record)) throw fileNotFound();
   return record;
 }
 

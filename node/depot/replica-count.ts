@@ -10,8 +10,8 @@ import type { MemberRecord } from "../catalog/types.ts";
 export function parseCount(replicas: number | undefined, members: readonly MemberRecord[]): ReplicaCount | undefined {
   if (replicas === undefined) return undefined;
   const count = parseReplicaCount(replicas);
-  const most = storingMembers(members).length;
-  if (count !== undefined && count <= most) return count;
-  const range = `1 to ${most} are possible, the number of nodes that store`;
+  const max = storingMembers(members).length;
+  if (count !== undefined && count <= max) return count;
+  const range = `1 to ${max} are possible, the number of nodes that store`;
   throw new DepositoError("replicas-out-of-range", `${replicas} replicas were asked for; ${range}`);
 }

@@ -4,24 +4,24 @@ import { invariant } from "../base/invariant.ts";
 import type { FileName } from "../catalog/names.ts";
 import { readFile } from "../catalog/tables.ts";
 import type { FileRecord } from "../catalog/types.ts";
-import type { ChunkBuffers } from "../storage/blobs/chunk-buffers.ts";
+import type { ReadBufferPool } from "../storage/blobs/chunk-buffers.ts";
 import type { LostReplica } from "../storage/holder.ts";
 import type { ClientTraffic } from "../upkeep/client-traffic.ts";
-import { reachOf } from "../upkeep/file-state.ts";
+import { reachabilityOf } from "../upkeep/file-state.ts";
 import { sourcesOf } from "../upkeep/sources.ts";
-import { nodesNow, stateNow } from "./file-standing.ts";
+import { currentFileState, currentNodes } from "./file-standing.ts";
 import type { Grant } from "./grant.ts";
-import type { DepotOptions } from "./options.ts";
-import type { RecentBlobs } from "./recent-blobs.ts";
+import type { ServiceOptions } from "./options.ts";
+import type { BlobCache } from "./recent-blobs.ts";
 import { readRecord } from "./record.ts";
 import type { Retrieval } from "./types.ts";
 
 /** Bytes `[start, end)` of a file. */
 type ByteRange = { readonly start: number; readonly end: number };
 
-export interface RetrieveOptions extends DepotOptions {
-  readonly recent: RecentBlobs;
-  readonly buffers: ChunkBuffers;
+export interface RetrieveOptions extends ServiceOptions {
+  readonly blobCache: BlobCache;
+  readonly buffers: ReadBufferPool;
   readonly reportLost: (lost: LostReplica) => void;
 }
 
@@ -41,13 +41,13 @@ export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName)
 export function retrievalOf(options: RetrieveOptions, record: FileRecord): Retrieval {
   return {
     record,
-    atHand: ({ start, end }) => options.recent.find(record.blob.blobId)?.subarray(start, end),
-    read: (range, signal) => readAndKeep(options, record, range, signal),
+    readCached: ({ start, end }) => options.blobCache.get(record.blob.blobId)?.subarray(start, end),
+    read: (range, signal) => readAndCache(options, record, range, signal),
   };
 }
 
 /** A small file is kept in memory for the next reader. */
-async function* readAndKeep(
+async function* readAndCache(
   options: RetrieveOptions,
   record: FileRecord,
   range: ByteRange,
@@ -55,7 +55,7 @@ async function* readAndKeep(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const { blobId, sizeBytes } = record.blob;
   for await (const chunk of readReplicas(options, record, range, signal)) {
-    if (chunk.length === sizeBytes) options.recent.keep(blobId, chunk);
+    if (chunk.length === sizeBytes) options.blobCache.put(blobId, chunk);
     yield chunk;
   }
 }
@@ -70,8 +70,8 @@ async function* readReplicas(
   let failures: { readonly node: NodeId; readonly error: DepositoError }[] = [];
   let at = start;
   // A long download outlives many restarts of its holders: all are asked again as long as any had more of the bytes.
-  for (let roundStart = -1; roundStart < at && at < end; ) {
-    roundStart = at;
+  for (let passStart = -1; passStart < at && at < end; ) {
+    passStart = at;
     failures = [];
     for (const node of sourcesOf(options, record)) {
       if (at === end) return;
@@ -87,11 +87,11 @@ async function* readReplicas(
         failures.push({ node, error });
         const { blobId } = record.blob;
         options.logger.warn({ holder: node, blob: blobId, at, err: error }, "a replica could not be read on");
-        if (node === options.self) reportOwn(options.reportLost, blobId, error);
+        if (node === options.self) reportLocalLoss(options.reportLost, blobId, error);
       }
     }
   }
-  if (at < end) throw await unreadable(options, record, failures);
+  if (at < end) throw await unreadableError(options, record, failures);
 }
 
 function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range: ByteRange, signal: AbortSignal) {
@@ -102,32 +102,33 @@ function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range:
     : options.peers.readBlob(node, blobId, range, signal);
 }
 
-function reportOwn(reportLost: (lost: LostReplica) => void, blobId: BlobId, error: DepositoError): void {
+function reportLocalLoss(reportLost: (lost: LostReplica) => void, blobId: BlobId, error: DepositoError): void {
   if (hasCode(error, "blob-damaged")) reportLost({ blobId, how: "damaged" });
   if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
 /** The error when no replica can be read: the file may have been replaced, and its bytes deleted, meanwhile. */
-async function unreadable(
-  options: DepotOptions,
+async function unreadableError(
+  options: ServiceOptions,
   record: FileRecord,
   failures: readonly { readonly node: NodeId; readonly error: DepositoError }[],
 ): Promise<DepositoError> {
   const { replication } = options;
   await replication.barrier();
-  const now = readFile(replication.catalog, record.clientId, record.name);
+  const current = readFile(replication.catalog, record.clientId, record.name);
   const cause = failures[0]?.error;
-  if (now?.blob.blobId !== record.blob.blobId) {
+  if (current?.blob.blobId !== record.blob.blobId) {
     return new DepositoError("not-enough-nodes", "the file was replaced or removed meanwhile: ask again", { cause });
   }
-  const nodes = nodesNow(options);
-  const asked = failures.filter(({ node }) => reachOf(nodes, node) !== "gone");
-  const reasons = asked.map(({ node, error }) => `${node}: ${saidOf(error.code)}`).join(", ") || "no node has one";
-  const without = asked.filter(({ error }) => isLost(error.code)).map(({ node }) => node);
+  const nodes = currentNodes(options);
+  const tried = failures.filter(({ node }) => reachabilityOf(nodes, node) !== "gone");
+  const reasons =
+    tried.map(({ node, error }) => `${node}: ${describeFailure(error.code)}`).join(", ") || "no node has one";
+  const lostOn = tried.filter(({ error }) => isLost(error.code)).map(({ node }) => node);
   // One that no record names may have the bytes as well: they were moved, or it was to delete them and has not yet.
-  const unknown = asked.map(({ node }) => node).filter((node) => !without.includes(node));
-  const holders = now.holders.filter(({ node }) => !without.includes(node));
-  if (unknown.length === 0 && stateNow(options, { ...now, holders }) === "lost")
+  const unknown = tried.map(({ node }) => node).filter((node) => !lostOn.includes(node));
+  const holders = current.holders.filter(({ node }) => !lostOn.includes(node));
+  if (unknown.length === 0 && currentFileState(options, { ...current, holders }) === "lost")
     return new DepositoError("file-lost", `every replica is damaged or gone (${reasons}): deposit the file again`, {
       cause,
     });
@@ -141,20 +142,20 @@ function isLost(code: ErrorCode): boolean {
   return code === "blob-damaged" || code === "blob-not-found";
 }
 
-function saidOf(code: ErrorCode): string {
+function describeFailure(code: ErrorCode): string {
   if (code === "blob-damaged") return "damaged";
   if (code === "storage-unreadable") return "its disk cannot be read now";
   return code === "blob-not-found" ? "gone" : code;
 }
 
 /** The same retrieval, which counts each chunk that the client takes. */
-export function watched(clients: ClientTraffic, retrieval: Retrieval): Retrieval {
+export function withTrafficTracking(clients: ClientTraffic, retrieval: Retrieval): Retrieval {
   return {
     record: retrieval.record,
-    atHand: (range) => {
-      clients.noticed();
-      return retrieval.atHand(range);
+    readCached: (range) => {
+      clients.noteActivity();
+      return retrieval.readCached(range);
     },
-    read: (range, signal) => clients.passing(retrieval.read(range, signal)),
+    read: (range, signal) => clients.trackChunks(retrieval.read(range, signal)),
   };
 }

@@ -1,15 +1,15 @@
 import { DepositoError, hasCode } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
-import { roughly } from "../base/roughly.ts";
+import { approximateBytes } from "../base/roughly.ts";
 import { taskRange } from "../catalog/keys.ts";
 import { readBlob, taskOfRow } from "../catalog/tables.ts";
 import type { TaskRow } from "../catalog/types.ts";
-import { roomOf } from "../upkeep/disk/room.ts";
+import { usableBytesOf } from "../upkeep/disk/room.ts";
 import type { Grant } from "./grant.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
 
-const tasksLookedAt = 1024;
+const taskSampleSize = 1024;
 
 /** Copies that nodes are to make for a change of count that is not decided yet. */
 export interface PlannedCopies {
@@ -24,13 +24,13 @@ export interface PlannedCopies {
  * The room for the replicas of a raised count: the free bytes by each node's last status, less replicas that it is still to
  * make. Changes that this door is making count too, because they are not in the catalog yet.
  */
-export class RoomLedger {
-  readonly #options: Pick<DepotOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">;
-  readonly #heldBytes = new Map<NodeId, number>();
+export class SpaceLedger {
+  readonly #options: Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">;
+  readonly #pendingBytes = new Map<NodeId, number>();
   /** Of what nodes are to make, the share of lost files, while that is left out. */
   #lostShares: ReadonlyMap<NodeId, number> = new Map();
 
-  constructor(options: Pick<DepotOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">) {
+  constructor(options: Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">) {
     this.#options = options;
   }
 
@@ -39,7 +39,7 @@ export class RoomLedger {
    * files: no node can give them that.
    * @throws {DepositoError} what `plan` throws
    */
-  async planned<Plan>(plan: () => Plan): Promise<Plan> {
+  async runPlan<Plan>(plan: () => Plan): Promise<Plan> {
     try {
       return plan();
     } catch (error) {
@@ -55,38 +55,41 @@ export class RoomLedger {
   }
 
   /** The bytes that a node is still to take. */
-  promisedBytes(node: NodeId): number {
-    const named = this.#options.replication.totals().nodes.get(node)?.missingBytes ?? 0;
-    const mayCome = Math.ceil(named * (1 - (this.#lostShares.get(node) ?? 0)));
-    return mayCome + (this.#heldBytes.get(node) ?? 0);
+  reservedBytes(node: NodeId): number {
+    const assignedBytes = this.#options.replication.totals().nodes.get(node)?.missingBytes ?? 0;
+    const expectedBytes = Math.ceil(assignedBytes * (1 - (this.#lostShares.get(node) ?? 0)));
+    return expectedBytes + (this.#pendingBytes.get(node) ?? 0);
   }
 
   /** The room that is left on a node above `minFreeBytes`; undefined before its first status. */
-  roomBytes(node: NodeId): number | undefined {
+  availableBytes(node: NodeId): number | undefined {
     const { self, gossip, limits, freeBytes } = this.#options;
     const free = node === self ? freeBytes() : gossip.of(node)?.status.freeBytes;
-    return free === undefined ? undefined : Math.max(0, roomOf(free, limits) - this.promisedBytes(node));
+    return free === undefined ? undefined : Math.max(0, usableBytesOf(free, limits) - this.reservedBytes(node));
   }
 
   /** @throws {DepositoError} `not-enough-space`, with what is wanted and roughly what there is. */
   require({ nodes, sizeBytes, grant }: PlannedCopies): void {
-    const rooms = nodes.map((node) => ({ node, roomBytes: this.roomBytes(node) ?? sizeBytes }));
-    const full = rooms.filter(({ roomBytes }) => roomBytes < sizeBytes);
+    const spaces = nodes.map((node) => ({ node, availableBytes: this.availableBytes(node) ?? sizeBytes }));
+    const full = spaces.filter(({ availableBytes }) => availableBytes < sizeBytes);
     if (full.length === 0) {
       const reserveOf = grant && reserveFor(this.#options, grant);
-      if (reserveOf && rooms.some(({ node, roomBytes }) => roomBytes - reserveOf(node) < sizeBytes))
+      if (reserveOf && spaces.some(({ node, availableBytes }) => availableBytes - reserveOf(node) < sizeBytes))
         throw reserveRefusal();
       return;
     }
-    const each = full.map(({ node, roomBytes }) => `${node} has room for ${roughly(roomBytes)}${this.#besides(node)}`);
+    const details = full.map(
+      ({ node, availableBytes }) =>
+        `${node} has room for ${approximateBytes(availableBytes)}${this.#reservedSuffix(node)}`,
+    );
     throw new DepositoError(
       "not-enough-space",
-      `${nodes.length} more replicas of ${sizeBytes} bytes are wanted; of the best nodes for them, ${each.join(", ")}`,
+      `${nodes.length} more replicas of ${sizeBytes} bytes are wanted; of the best nodes for them, ${details.join(", ")}`,
     );
   }
 
   /** Counts the copies as promised until the result is called. @throws {DepositoError} `not-enough-space` */
-  hold(copies: PlannedCopies): () => void {
+  reserve(copies: PlannedCopies): () => void {
     this.require(copies);
     this.#add(copies, 1);
     return () => this.#add(copies, -1);
@@ -99,7 +102,7 @@ export class RoomLedger {
     const shares = new Map<NodeId, number>();
     for (const [node, { missingBytes }] of replication.totals().nodes) {
       if (missingBytes === 0) continue;
-      const rows = await catalog.range({ ...taskRange(node, undefined), limit: tasksLookedAt });
+      const rows = await catalog.range({ ...taskRange(node, undefined), limit: taskSampleSize });
       const missing = rows.map(taskOfRow).filter(({ state }) => state === "missing");
       const lost = missing.filter(({ blob }) => readBlob(catalog, blob.blobId)?.present.length === 0);
       shares.set(node, bytesOf(lost) / Math.max(1, bytesOf(missing)));
@@ -107,15 +110,15 @@ export class RoomLedger {
     return shares;
   }
 
-  #besides(node: NodeId): string {
-    return this.promisedBytes(node) === 0 ? "" : " besides what it is still to make";
+  #reservedSuffix(node: NodeId): string {
+    return this.reservedBytes(node) === 0 ? "" : " besides what it is still to make";
   }
 
   #add({ nodes, sizeBytes }: PlannedCopies, sign: 1 | -1): void {
     for (const node of nodes) {
-      const heldBytes = (this.#heldBytes.get(node) ?? 0) + sign * sizeBytes;
-      if (heldBytes === 0) this.#heldBytes.delete(node);
-      else this.#heldBytes.set(node, heldBytes);
+      const pendingBytes = (this.#pendingBytes.get(node) ?? 0) + sign * sizeBytes;
+      if (pendingBytes === 0) this.#pendingBytes.delete(node);
+      else this.#pendingBytes.set(node, pendingBytes);
     }
   }
 }

@@ -1,22 +1,22 @@
-/** The dry run of a change of rules: what the leader's `RuleWalk` and `FormerEnds` would do to a folder. */
+/** The dry run of a change of rules: what the leader's `LifecycleScanner` and `VersionExpiry` would do to a folder. */
 import { DepositoError } from "../base/errors.ts";
 import type { ClientId } from "../base/ids.ts";
-import type { Pace } from "../base/spare-time.ts";
-import { agesFrom } from "../catalog/file-changes.ts";
-import { keptFor } from "../catalog/history/entries.ts";
+import type { Throttle } from "../base/spare-time.ts";
+import { ageStartOf } from "../catalog/file-changes.ts";
+import { historyRetentionMs } from "../catalog/history/entries.ts";
 import { fileRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
 import { isLocked, lockedUntil } from "../catalog/locks.ts";
 import { storingMembers } from "../catalog/members.ts";
-import { formerNames } from "../catalog/names.ts";
-import { ruleWork } from "../catalog/rule-work.ts";
+import { noncurrentPrefixOf } from "../catalog/names.ts";
+import { dueRuleAction } from "../catalog/rule-work.ts";
 import { type FolderRules, rulesFor } from "../catalog/rules.ts";
 import type { Row } from "../catalog/tables.ts";
 import type { FileRecord, WallMs } from "../catalog/types.ts";
-import { intendedName, uploadsFolder } from "../catalog/unfinished-uploads.ts";
-import { pagesOfRows } from "../upkeep/holder/row-pages.ts";
-import { placeOf } from "./history/list.ts";
-import type { DepotOptions } from "./options.ts";
+import { uploadsFolder, uploadTargetName } from "../catalog/unfinished-uploads.ts";
+import { throttledScan } from "../upkeep/holder/row-pages.ts";
+import { versionRefOf } from "./history/list.ts";
+import type { ServiceOptions } from "./options.ts";
 
 /** What a change of a folder's rules would bring about at once. */
 export interface RulesPlan {
@@ -38,10 +38,10 @@ export interface PlanRequest {
   /** All rules of the client, without the change and with it. */
   readonly before: readonly FolderRules[];
   readonly after: readonly FolderRules[];
-  readonly hasLeft: (() => boolean) | undefined;
+  readonly isAborted: (() => boolean) | undefined;
 }
 
-type Options = DepotOptions & { readonly pace: Pace };
+type Options = ServiceOptions & { readonly throttle: Throttle };
 
 /** @throws {DepositoError} `upload-aborted` once the client has disconnected */
 export async function planRules(options: Options, request: PlanRequest): Promise<RulesPlan> {
@@ -53,13 +53,13 @@ export async function planRules(options: Options, request: PlanRequest): Promise
 }
 
 async function planFiles(options: Options, request: PlanRequest): Promise<Omit<RulesPlan, "versions" | "uploads">> {
-  const now = { nowMs: options.clock.wallMs(), mostReplicas: storingMembers(options.replication.members()).length };
+  const now = { nowMs: options.clock.wallMs(), maxReplicas: storingMembers(options.replication.members()).length };
   const removed = { files: 0, bytes: 0 };
   const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   let [files, kept] = [0, 0];
   for await (const file of recordsUnder(options, request, request.folder)) {
     const { sizeBytes } = file.blob;
-    const work = ruleWork(rulesFor(request.after, file.name), file, now);
+    const work = dueRuleAction(rulesFor(request.after, file.name), file, now);
     files += 1;
     const isForbidden = work?.type === "recount" && work.replicas < file.replicas && isLocked(file, now.nowMs);
     if (work?.type === "keep" || isForbidden) kept += 1;
@@ -79,7 +79,7 @@ async function planFiles(options: Options, request: PlanRequest): Promise<Omit<R
 async function planVersions(options: Options, request: PlanRequest): Promise<RulesPlan["versions"]> {
   const nowMs = options.clock.wallMs();
   const versions = { deleted: 0, bytes: 0, shortened: 0 };
-  for await (const version of recordsUnder(options, request, formerNames(request.folder))) {
+  for await (const version of recordsUnder(options, request, noncurrentPrefixOf(request.folder))) {
     const expiresAt = expiryOf(version, request.after);
     if (expiresAt <= nowMs) {
       versions.deleted += 1;
@@ -90,7 +90,7 @@ async function planVersions(options: Options, request: PlanRequest): Promise<Rul
 }
 
 function expiryOf(version: FileRecord, rules: readonly FolderRules[]): WallMs {
-  const keptMs = keptFor(rulesFor(rules, placeOf(version).name), version);
+  const keptMs = historyRetentionMs(rulesFor(rules, versionRefOf(version).name), version);
   return Math.max(lockedUntil(version), keptMs === 0 ? 0 : (version.ended?.at ?? 0) + keptMs);
 }
 
@@ -98,25 +98,25 @@ async function planUploads(options: Options, request: PlanRequest): Promise<numb
   const nowMs = options.clock.wallMs();
   let uploads = 0;
   for await (const upload of recordsUnder(options, request, uploadsFolder)) {
-    const name = intendedName(upload);
+    const name = uploadTargetName(upload);
     const { endUploadsMs = 0 } = rulesFor(request.after, name);
-    if (name.startsWith(request.folder) && endUploadsMs > 0 && nowMs - agesFrom(upload) >= endUploadsMs) uploads += 1;
+    if (name.startsWith(request.folder) && endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs) uploads += 1;
   }
   return uploads;
 }
 
 async function* recordsUnder(
   options: Options,
-  { clientId, hasLeft }: PlanRequest,
+  { clientId, isAborted }: PlanRequest,
   prefix: string,
 ): AsyncGenerator<FileRecord> {
-  const walk = {
+  const scan = {
     signal: new AbortController().signal,
     range: fileRange(clientId, prefix, undefined),
     read: (row: Row) => listedFile(clientId, row),
   };
-  for await (const page of pagesOfRows(options, walk)) {
-    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+  for await (const page of throttledScan(options, scan)) {
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     yield* page;
   }
 }

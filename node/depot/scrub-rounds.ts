@@ -7,24 +7,24 @@ import type { ScrubProgress } from "../storage/types.ts";
  * cursors, and the file's age with the beginnings of their rounds, so two files between the same values have the same
  * result.
  */
-export class ScrubRounds {
+export class ScrubGroups {
   readonly #cursors: readonly Buffer[];
-  readonly #begins: readonly WallMs[];
+  readonly #startTimes: readonly WallMs[];
 
   constructor(progress: readonly ScrubProgress[]) {
     this.#cursors = progress.flatMap(({ cursor }) => (cursor === undefined ? [] : [uuidToBytes(cursor)]));
-    this.#begins = progress.flatMap(({ roundStartedAt, previousRoundStartedAt: previous }) =>
+    this.#startTimes = progress.flatMap(({ roundStartedAt, previousRoundStartedAt: previous }) =>
       previous === undefined ? [roundStartedAt] : [roundStartedAt, previous],
     );
   }
 
   /** The number of the group; `blobIdAt`: where the id begins in `bytes`. */
-  of(bytes: Uint8Array, blobIdAt: number, createdAt: WallMs): number {
+  groupOf(bytes: Uint8Array, blobIdAt: number, createdAt: WallMs): number {
     let passed = 0;
     for (const cursor of this.#cursors) if (isLess(cursor, bytes, blobIdAt)) passed += 1;
-    let begun = 0;
-    for (const begin of this.#begins) if (begin < createdAt) begun += 1;
-    return passed * (this.#begins.length + 1) + begun;
+    let started = 0;
+    for (const startTime of this.#startTimes) if (startTime < createdAt) started += 1;
+    return passed * (this.#startTimes.length + 1) + started;
   }
 }
 

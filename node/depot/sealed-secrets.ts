@@ -1,17 +1,17 @@
 import { hash } from "node:crypto";
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 import type { Sha256 } from "../base/ids.ts";
 import type { ClientRecord } from "../catalog/types.ts";
-import { type ClusterSecrets, keysFrom, seal, unseal } from "./sealing.ts";
+import { type ClusterSecrets, deriveKeys, seal, unseal } from "./sealing.ts";
 
 export interface SealedSecretsOptions extends ClusterSecrets {
-  readonly chance: Pick<Chance, "secret">;
+  readonly random: Pick<RandomSource, "secret">;
 }
 
 /** Of a client, or of a further key under its own id. */
 export type SealedRow = Pick<ClientRecord, "clientId" | "secretHash" | "sealedSecret">;
 
-const mostSecrets = 1000;
+const maxCachedSecrets = 1000;
 const purpose = "deposito: clients' secrets";
 
 /**
@@ -22,49 +22,49 @@ export class SealedSecrets {
   readonly #options: SealedSecretsOptions;
   #keys: Promise<readonly Buffer[]> | undefined;
   /** Recently opened secrets by their hashes, because each signed request needs one. */
-  readonly #secrets = new Map<Sha256, string>();
+  readonly #cache = new Map<Sha256, string>();
 
   constructor(options: SealedSecretsOptions) {
     this.#options = options;
   }
 
   /** The cluster's secret is being changed. */
-  get isChanging(): boolean {
+  get isRotating(): boolean {
     return this.#options.otherSecret !== undefined;
   }
 
   async seal({ clientId }: Pick<ClientRecord, "clientId">, secret: string): Promise<Uint8Array> {
     const [key = Buffer.alloc(0)] = await this.#allKeys();
-    return seal(key, secret, this.#options.chance, clientId);
+    return seal(key, secret, this.#options.random, clientId);
   }
 
   /** Undefined if it was never sealed, or under a former secret of the cluster: then the client must send it once more. */
   async open(client: SealedRow): Promise<string | undefined> {
-    const known = client.sealedSecret && this.#secrets.get(client.secretHash);
-    if (known !== undefined) return known;
-    const secret = (await this.#opened(client))?.secret;
-    if (this.#secrets.size >= mostSecrets) this.#secrets.clear();
-    if (secret !== undefined) this.#secrets.set(client.secretHash, secret);
+    const cached = client.sealedSecret && this.#cache.get(client.secretHash);
+    if (cached !== undefined) return cached;
+    const secret = (await this.#unseal(client))?.secret;
+    if (this.#cache.size >= maxCachedSecrets) this.#cache.clear();
+    if (secret !== undefined) this.#cache.set(client.secretHash, secret);
     return secret;
   }
 
   /** The client's secret, sealed under the present secret; undefined if it already is, or cannot be opened. */
-  async sealedAnew(client: SealedRow): Promise<Uint8Array | undefined> {
-    const opened = await this.#opened(client);
-    return opened === undefined || opened.isOwn ? undefined : await this.seal(client, opened.secret);
+  async reseal(client: SealedRow): Promise<Uint8Array | undefined> {
+    const opened = await this.#unseal(client);
+    return opened === undefined || opened.isCurrentKey ? undefined : await this.seal(client, opened.secret);
   }
 
-  async #opened({ clientId, secretHash, sealedSecret }: SealedRow) {
+  async #unseal({ clientId, secretHash, sealedSecret }: SealedRow) {
     if (sealedSecret === undefined) return undefined;
     for (const [at, key] of (await this.#allKeys()).entries()) {
       const secret = unseal(key, sealedSecret, clientId);
-      if (secret !== undefined && hash("sha256", secret) === secretHash) return { secret, isOwn: at === 0 };
+      if (secret !== undefined && hash("sha256", secret) === secretHash) return { secret, isCurrentKey: at === 0 };
     }
     return undefined;
   }
 
   /** Derived at first use: that takes a tenth of a second, and not every node needs the keys. */
   #allKeys(): Promise<readonly Buffer[]> {
-    return (this.#keys ??= keysFrom(this.#options, purpose));
+    return (this.#keys ??= deriveKeys(this.#options, purpose));
   }
 }

@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, scrypt } from "node:crypto";
 import { promisify } from "node:util";
-import type { Chance } from "../base/chance.ts";
+import type { RandomSource } from "../base/chance.ts";
 
 const algorithm = "aes-256-gcm";
 const keyBytes = 32;
@@ -16,27 +16,27 @@ export interface ClusterSecrets {
 }
 
 /** A key for one purpose from each secret of the cluster, the present one first. Each takes a tenth of a second. */
-export function keysFrom({ secret, otherSecret }: ClusterSecrets, purpose: string): Promise<readonly Buffer[]> {
+export function deriveKeys({ secret, otherSecret }: ClusterSecrets, purpose: string): Promise<readonly Buffer[]> {
   const derive = promisify<string, string, number, typeof cost, Buffer>(scrypt);
   const secrets = otherSecret === undefined ? [secret] : [secret, otherSecret];
   return Promise.all(secrets.map((each) => derive(each, purpose, keyBytes, cost)));
 }
 
-/** `nonce tag ciphertext`; only the same `bound` opens it. */
-export function seal(key: Uint8Array, text: string, chance: Pick<Chance, "secret">, bound = ""): Buffer {
-  const nonce = chance.secret(nonceBytes);
-  const cipher = createCipheriv(algorithm, key, nonce).setAAD(Buffer.from(bound));
+/** `nonce tag ciphertext`; only the same `associatedData` opens it. */
+export function seal(key: Uint8Array, text: string, random: Pick<RandomSource, "secret">, associatedData = ""): Buffer {
+  const nonce = random.secret(nonceBytes);
+  const cipher = createCipheriv(algorithm, key, nonce).setAAD(Buffer.from(associatedData));
   const sealed = Buffer.concat([cipher.update(text, "utf8"), cipher.final()]);
   return Buffer.concat([nonce, cipher.getAuthTag(), sealed]);
 }
 
 /** Undefined where another key sealed it, or none. */
-export function unseal(key: Uint8Array, sealed: Uint8Array, bound = ""): string | undefined {
+export function unseal(key: Uint8Array, sealed: Uint8Array, associatedData = ""): string | undefined {
   const bytes = Buffer.from(sealed);
   const tag = bytes.subarray(nonceBytes, nonceBytes + tagBytes);
   try {
     const decipher = createDecipheriv(algorithm, key, bytes.subarray(0, nonceBytes), { authTagLength: tagBytes });
-    decipher.setAAD(Buffer.from(bound)).setAuthTag(tag);
+    decipher.setAAD(Buffer.from(associatedData)).setAuthTag(tag);
     const text = Buffer.concat([decipher.update(bytes.subarray(nonceBytes + tagBytes)), decipher.final()]);
     return text.toString("utf8");
   } catch {

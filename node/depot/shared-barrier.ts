@@ -1,7 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 
 /** How long requests on a busy group wait to share a barrier, which takes longer anyway. */
-const gatherMs = 1;
+const coalesceMs = 1;
 
 export interface SharedBarrierOptions {
   readonly clock: Clock;
@@ -18,7 +18,7 @@ export interface SharedBarrierOptions {
  */
 export class SharedBarrier {
   readonly #options: SharedBarrierOptions;
-  #gathering: Promise<void> | undefined;
+  #pending: Promise<void> | undefined;
   #count = 0;
   /** The last barrier. */
   #last = { count: 0, tookMs: 0 };
@@ -30,28 +30,28 @@ export class SharedBarrier {
   /** Resolves when this node has applied everything that was acknowledged before. @throws {DepositoError} `no-quorum`, `too-many-requests` */
   pass(): Promise<void> {
     this.#count += 1;
-    this.#gathering ??= this.#gather();
-    return this.#gathering;
+    this.#pending ??= this.#schedule();
+    return this.#pending;
   }
 
-  #gather(): Promise<void> {
+  #schedule(): Promise<void> {
     const { clock } = this.#options;
     const { count, tookMs } = this.#last;
     return new Promise((resolve) => {
-      const ask = () => resolve(this.#ask());
-      if (count > 1 && tookMs > gatherMs) clock.after(gatherMs, ask);
-      else clock.soon(ask);
+      const run = () => resolve(this.#run());
+      if (count > 1 && tookMs > coalesceMs) clock.after(coalesceMs, run);
+      else clock.defer(run);
     });
   }
 
-  async #ask(): Promise<void> {
+  async #run(): Promise<void> {
     const { clock, barrier } = this.#options;
     const count = this.#count;
     // Requests from here on may depend on later changes, so they need the next barrier.
-    this.#gathering = undefined;
+    this.#pending = undefined;
     this.#count = 0;
-    const askedMs = clock.monotonicMs();
+    const startMs = clock.monotonicMs();
     await barrier();
-    this.#last = { count, tookMs: clock.monotonicMs() - askedMs };
+    this.#last = { count, tookMs: clock.monotonicMs() - startMs };
   }
 }

@@ -40,24 +40,24 @@ export class Signers {
   }
 
   /** Seals and keeps the secret that a client has just proved, if the catalog lacks it. */
-  proved({ client, key, keyId: clientId }: Grant, secret: string): void {
+  sealIfMissing({ client, key, keyId: clientId }: Grant, secret: string): void {
     const { secretHash, sealedSecret } = key ?? client;
     if (this.#options.sealedSecrets === undefined || this.#sealing.has(clientId)) return;
     if (sealedSecret !== undefined && !this.#unopened.has(clientId)) return;
     this.#sealing.add(clientId);
-    this.#keep(clientId, secretHash, secret)
+    this.#storeSealed(clientId, secretHash, secret)
       .catch((error: unknown) => this.#options.logger.debug({ err: error }, "a secret is sealed another time"))
       .finally(() => this.#sealing.delete(clientId));
   }
 
-  async #keep(clientId: ClientId, secretHash: Sha256, secret: string): Promise<void> {
+  async #storeSealed(clientId: ClientId, secretHash: Sha256, secret: string): Promise<void> {
     const { sealedSecret } = await this.seal(clientId, secret);
     if (sealedSecret === undefined) return;
     await this.#options.replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
     this.#unopened.delete(clientId);
   }
 
-  /** As `Depot.signer`. */
+  /** As `Service.signer`. */
   async signer(accessKey: string): Promise<Signer | undefined> {
     const { barrier, replication, sealedSecrets, clock } = this.#options;
     await barrier.pass();

@@ -3,7 +3,7 @@ import type { FileRecord, WallMs } from "../catalog/types.ts";
 import type { FileState, Remedy } from "../upkeep/file-state.ts";
 
 /** The present state of one holder: `damaged`: found damaged and not replaced yet; `away`: made, but out of reach. */
-export interface PlacedReplica {
+export interface ReplicaHealth {
   readonly node: NodeId;
   readonly state: "present" | "missing" | "damaged" | "away";
   /** When its node began the scrub round that last verified this replica; undefined if none has, or if that is unknown. */
@@ -11,20 +11,20 @@ export interface PlacedReplica {
 }
 
 /** How safe a file is now, what makes it safer, and where its replicas are. */
-export interface FileStanding {
+export interface FileHealth {
   readonly state: FileState;
   /** Undefined where nothing is needed. */
   readonly remedy: Remedy | undefined;
   /** The holders of the record, in their order. */
-  readonly placement: readonly PlacedReplica[];
+  readonly placement: readonly ReplicaHealth[];
 }
 
 /** The standing of many files, by the state of the nodes at one moment. */
-export interface Standings {
-  of(file: Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">): FileStanding;
+export interface HealthView {
+  of(file: Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">): FileHealth;
   /**
    * The same number for files whose standing is the same if they have the same holders. It depends on the blob's id,
    * which begins at `at` in `bytes`, and on when the file was created.
    */
-  roundsOf(bytes: Uint8Array, at: number, createdAt: WallMs): number;
+  scrubGroupOf(bytes: Uint8Array, at: number, createdAt: WallMs): number;
 }

@@ -1,25 +1,25 @@
-import { sizeOfAll } from "../base/chunks.ts";
+import { totalLength } from "../base/chunks.ts";
 import type { NodeId } from "../base/ids.ts";
-import { passed } from "../base/passing-bytes.ts";
-import { rankBeside } from "../catalog/placement.ts";
-import type { BlobFacts } from "../catalog/types.ts";
+import { freeTransient } from "../base/passing-bytes.ts";
+import { rankAdditional } from "../catalog/placement.ts";
+import type { BlobInfo } from "../catalog/types.ts";
 import { BlockTable } from "../storage/blobs/format.ts";
 import type { BlobSink } from "../storage/holder.ts";
-import { BodyPlace } from "./body-place.ts";
+import { BodyPermit } from "./body-place.ts";
 import { type BodyReader, pieceBytes } from "./body-reader.ts";
 import {
-  attemptEach,
   type CopyPlan,
   copyOf,
   type DurableCopies,
   type FailedCopy,
-  type MadeCopy,
-  noteFailures,
+  logFailures,
   pullTo,
+  type StagedCopy,
   tooFewCopies,
-  topUp,
+  topUpCopies,
+  tryEach,
 } from "./copies.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 
 /**
  * Streams a body of any size to the chosen nodes, with a few chunks in memory. If too many fail, spare nodes pull from one
@@ -27,7 +27,7 @@ import type { DepotOptions } from "./options.ts";
  * @throws {DepositoError} what the body ends with, `not-enough-nodes`, `not-enough-space`; nothing is kept then.
  */
 export async function streamCopies(
-  options: DepotOptions,
+  options: ServiceOptions,
   plan: CopyPlan,
   body: BodyReader,
   expectedBytes: number | undefined,
@@ -36,58 +36,58 @@ export async function streamCopies(
   const fanOut = new CopyFanOut();
   const checksums = new BlockTable(blobId);
   const { clock, clients } = options;
-  const place = new BodyPlace({ ...plan, places: clients.travelling, clock, owner: plan.clientId });
-  const hasLargePieces = clients.largePieces.take(plan.clientId);
+  const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.clientId });
+  const hasLargePieces = clients.largeChunkSlots.tryAcquire(plan.clientId);
   let sentBytes = 0;
   const wantedBytes = () => {
-    if (place.isWanted) return pieceBytes.small;
-    const usualBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
+    if (permit.isContended) return pieceBytes.small;
+    const defaultBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
     // Pieces double up to their full size, so that holders start, or refuse, early.
-    return hasLargePieces ? Math.max(usualBytes, Math.min(sentBytes, pieceBytes.large)) : usualBytes;
+    return hasLargePieces ? Math.max(defaultBytes, Math.min(sentBytes, pieceBytes.large)) : defaultBytes;
   };
   try {
-    await place.enter();
+    await permit.acquire();
     const openSink = (node: NodeId) =>
       node === options.self
         ? options.holder.openSink(blobId, expectedBytes, true, plan.spool)
         : options.peers.openSink(node, blobId, expectedBytes, true);
     const { replication } = options;
-    await fanOut.open(plan.takers, plan.count, openSink, (untried, holding) =>
-      rankBeside(replication.members(), untried, holding),
+    await fanOut.open(plan.candidates, plan.count, openSink, (untried, holding) =>
+      rankAdditional(replication.members(), untried, holding),
     );
-    const refuseDry = () => {
-      if (fanOut.isDry) throw tooFewCopies(plan, 0, fanOut.failed);
+    const requireSinks = () => {
+      if (fanOut.hasNoSinks) throw tooFewCopies(plan, 0, fanOut.failed);
     };
-    refuseDry();
-    place.pause();
+    requireSinks();
+    permit.releaseIfIdle();
     const read = () => body.next(wantedBytes);
     for (let chunks = await read(); chunks !== undefined; ) {
-      await place.enter();
+      await permit.acquire();
       for (const chunk of chunks) checksums.add(chunk);
-      sentBytes += sizeOfAll(chunks);
+      sentBytes += totalLength(chunks);
       const written = fanOut.write(chunks).then(() => {
-        place.pause();
-        refuseDry();
+        permit.releaseIfIdle();
+        requireSinks();
       });
       // The next chunks are gathered while these are sent. If they never come, a refusal must not wait for them.
       [chunks] = await Promise.all([read(), written]);
     }
     // Hundreds of syncs at once would delay the writes of all others.
-    await place.enterToEnd();
-    const blob: BlobFacts = { blobId, ...body.facts };
+    await permit.acquireForCommit();
+    const blob: BlobInfo = { blobId, ...body.info };
     const copies = (await fanOut.commit(blob, checksums.finish().tableCrc)).map((copy) => copyOf(plan, copy));
-    place.leave();
-    const made: DurableCopies = { blob, copies, failed: fanOut.failed };
-    if (made.copies.length === 0) throw tooFewCopies(plan, 0, fanOut.failed);
-    return await topUp(options, plan, made, (node, copies) => pullTo(options, node, copies, blob));
+    permit.release();
+    const durable: DurableCopies = { blob, copies, failed: fanOut.failed };
+    if (durable.copies.length === 0) throw tooFewCopies(plan, 0, fanOut.failed);
+    return await topUpCopies(options, plan, durable, (node, copies) => pullTo(options, node, copies, blob));
   } catch (error) {
-    await clients.partings.next();
+    await clients.abortCleanups.acquire();
     await fanOut.abort();
     throw error;
   } finally {
-    place.leave();
-    if (hasLargePieces) clients.largePieces.leave(plan.clientId);
-    noteFailures(options, fanOut.failed);
+    permit.release();
+    if (hasLargePieces) clients.largeChunkSlots.release(plan.clientId);
+    logFailures(options, fanOut.failed);
   }
 }
 
@@ -109,28 +109,28 @@ export class CopyFanOut {
 
   /**
    * Opens sinks on the first `count` of `candidates` that take one; on fewer when there are not as many. Where some fail,
-   * `beside` puts those that were not tried in the order to take them beside the nodes that have a sink.
+   * `rankSpares` puts those that were not tried in the order to take them beside the nodes that have a sink.
    */
   async open(
     candidates: readonly NodeId[],
     count: number,
     openSink: (node: NodeId) => Promise<BlobSink>,
-    beside: (untried: readonly NodeId[], holding: readonly NodeId[]) => readonly NodeId[] = (untried) => untried,
+    rankSpares: (untried: readonly NodeId[], holding: readonly NodeId[]) => readonly NodeId[] = (untried) => untried,
   ): Promise<void> {
     let untried = candidates;
     while (untried.length > 0 && this.#sinks.length < count) {
       const holding = this.#sinks.map(({ node }) => node);
-      const ranked = holding.length === 0 ? untried : beside(untried, holding);
+      const ranked = holding.length === 0 ? untried : rankSpares(untried, holding);
       const next = ranked.slice(0, count - holding.length);
       untried = ranked.slice(next.length);
-      const opened = await attemptEach(next, openSink);
+      const opened = await tryEach(next, openSink);
       this.#sinks = [...this.#sinks, ...opened.succeeded.map(({ result }) => result)];
       this.failed.push(...opened.failed.map(({ target, error }) => ({ node: target, error })));
     }
   }
 
   /** No sink is left: the stream has nowhere to go. */
-  get isDry(): boolean {
+  get hasNoSinks(): boolean {
     return this.#sinks.length === 0;
   }
 
@@ -140,42 +140,42 @@ export class CopyFanOut {
   }
 
   /**
-   * Resolves when every sink that is left takes more. The chunks' memory is freed (`passed`) only if all took them, since
+   * Resolves when every sink that is left takes more. The chunks' memory is freed (`freeTransient`) only if all took them, since
    * a failed sink may not have sent them yet.
    */
   async write(chunks: readonly Uint8Array[]): Promise<void> {
     const { length: count } = this.#sinks;
     this.#isWriting = true;
-    const took = await this.#onEach((sink) => sink.write(chunks));
+    const accepted = await this.#onEach((sink) => sink.write(chunks));
     this.#isWriting = false;
-    if (took.length === count) passed(chunks);
+    if (accepted.length === count) freeTransient(chunks);
   }
 
   /** Makes the copies durable, and answers those that are, once the last one has ended. */
-  async commit(...facts: Parameters<BlobSink["commit"]>): Promise<readonly MadeCopy[]> {
-    const committed = await this.#onEach((sink) => sink.commit(...facts));
+  async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly StagedCopy[]> {
+    const committed = await this.#onEach((sink) => sink.commit(...args));
     this.#sinks = [];
     return committed.map(({ target, result }) => ({ node: target.node, staged: result }));
   }
 
   /** Nothing is kept on any node whose copy was not committed. */
   async abort(): Promise<void> {
-    for (const sink of this.#sinks) this.#giveUp(sink);
+    for (const sink of this.#sinks) this.#abortSink(sink);
     this.#sinks = [];
     await Promise.all(this.#aborts);
   }
 
-  async #onEach<R>(act: (sink: BlobSink) => Promise<R>) {
-    const { succeeded, failed } = await attemptEach(this.#sinks, act);
+  async #onEach<R>(action: (sink: BlobSink) => Promise<R>) {
+    const { succeeded, failed } = await tryEach(this.#sinks, action);
     this.#sinks = succeeded.map(({ target }) => target);
     for (const { target, error } of failed) {
       this.failed.push({ node: target.node, error });
-      this.#giveUp(target);
+      this.#abortSink(target);
     }
     return succeeded;
   }
 
-  #giveUp(sink: BlobSink): void {
-    this.#aborts.push(attemptEach([sink], (each) => each.abort()));
+  #abortSink(sink: BlobSink): void {
+    this.#aborts.push(tryEach([sink], (each) => each.abort()));
   }
 }

@@ -1,16 +1,16 @@
-import { type Clock, repeatedly } from "../base/clock.ts";
+import { type Clock, repeatEvery } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/types.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
-import type { DoorReport } from "../peers/status.ts";
-import { delayAt, noDelays } from "./door-tally.ts";
+import type { TrafficReport } from "../peers/status.ts";
+import { emptyHistogram, latencyAt } from "./door-tally.ts";
 
 export const sampleEveryMs = 2000;
 /** A quarter of an hour. */
 const maxSamples = 450;
 
 /** The rate and delay of answers over all doors; the delays are undefined without requests. */
-export interface AnswerRate {
+export interface RequestRate {
   readonly perSecond: number;
   readonly medianMs: number | undefined;
   readonly p99Ms: number | undefined;
@@ -18,8 +18,8 @@ export interface AnswerRate {
 
 export interface TrafficSample {
   readonly at: WallMs;
-  readonly deposits: AnswerRate;
-  readonly retrievals: AnswerRate;
+  readonly deposits: RequestRate;
+  readonly retrievals: RequestRate;
 }
 
 interface TrafficHistoryOptions {
@@ -35,7 +35,7 @@ interface TrafficHistoryOptions {
 export class TrafficHistory {
   readonly #options: TrafficHistoryOptions;
   readonly #samples: TrafficSample[] = [];
-  #before: ReadonlyMap<NodeId, DoorReport> = new Map();
+  #previous: ReadonlyMap<NodeId, TrafficReport> = new Map();
 
   constructor(options: TrafficHistoryOptions) {
     this.#options = options;
@@ -43,7 +43,7 @@ export class TrafficHistory {
 
   /** Takes a sample at intervals; the result ends that. */
   start(): () => void {
-    return repeatedly(this.#options.clock, sampleEveryMs, () => this.#look());
+    return repeatEvery(this.#options.clock, sampleEveryMs, () => this.#sample());
   }
 
   /** The samples made after `at`, all there are if left out; the oldest first. */
@@ -51,27 +51,27 @@ export class TrafficHistory {
     return at === undefined ? [...this.#samples] : this.#samples.filter((sample) => sample.at > at);
   }
 
-  #look(): void {
+  #sample(): void {
     const { clock } = this.#options;
     const now = this.#reports();
     const deposits = new RateSum();
     const retrievals = new RateSum();
     for (const [node, report] of now) {
-      const before = this.#before.get(node);
+      const before = this.#previous.get(node);
       // The first report of the node since its start: there is nothing to compare it with.
       if (before === undefined || !isLater(report, before)) continue;
       const seconds = (report.atMs - before.atMs) / 1000;
       deposits.add(before.deposits, report.deposits, seconds);
       retrievals.add(before.retrievals, report.retrievals, seconds);
     }
-    this.#before = now;
+    this.#previous = now;
     this.#samples.push({ at: clock.wallMs(), deposits: deposits.rate(), retrievals: retrievals.rate() });
     if (this.#samples.length > maxSamples) this.#samples.shift();
   }
 
-  #reports(): ReadonlyMap<NodeId, DoorReport> {
+  #reports(): ReadonlyMap<NodeId, TrafficReport> {
     const { replication, gossip } = this.#options;
-    const reports = new Map<NodeId, DoorReport>();
+    const reports = new Map<NodeId, TrafficReport>();
     for (const { id } of replication.members()) {
       const door = gossip.of(id)?.status.door;
       if (door !== undefined) reports.set(id, door);
@@ -81,7 +81,7 @@ export class TrafficHistory {
 }
 
 /** Whether both are of one start of the node. It may have run for longer by now than it had before its last start. */
-function isLater(report: DoorReport, before: DoorReport): boolean {
+function isLater(report: TrafficReport, before: TrafficReport): boolean {
   const hasAll = (now: readonly number[], then: readonly number[]) =>
     then.every((count, at) => (now[at] ?? 0) >= count);
   const isSame = hasAll(report.deposits, before.deposits) && hasAll(report.retrievals, before.retrievals);
@@ -90,18 +90,22 @@ function isLater(report: DoorReport, before: DoorReport): boolean {
 
 /** Adds up one kind of answers over the nodes. */
 class RateSum {
-  readonly #delays = noDelays();
+  readonly #histogram = emptyHistogram();
   #perSecond = 0;
 
   add(before: readonly number[], after: readonly number[], seconds: number): void {
-    for (const place of this.#delays.keys()) {
-      const count = (after[place] ?? 0) - (before[place] ?? 0);
-      this.#delays[place] = (this.#delays[place] ?? 0) + count;
+    for (const bucket of this.#histogram.keys()) {
+      const count = (after[bucket] ?? 0) - (before[bucket] ?? 0);
+      this.#histogram[bucket] = (this.#histogram[bucket] ?? 0) + count;
       this.#perSecond += count / seconds;
     }
   }
 
-  rate(): AnswerRate {
-    return { perSecond: this.#perSecond, medianMs: delayAt(this.#delays, 0.5), p99Ms: delayAt(this.#delays, 0.99) };
+  rate(): RequestRate {
+    return {
+      perSecond: this.#perSecond,
+      medianMs: latencyAt(this.#histogram, 0.5),
+      p99Ms: latencyAt(this.#histogram, 0.99),
+    };
   }
 }

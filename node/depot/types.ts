@@ -1,6 +1,6 @@
 import type { BlobId, ClientId, NodeId, Version } from "../base/ids.ts";
-import type { WhenLeft } from "../base/room.ts";
-import type { Marker } from "../catalog/history/entries.ts";
+import type { OnAbort } from "../base/room.ts";
+import type { DeleteMarker } from "../catalog/history/entries.ts";
 import type { FileName } from "../catalog/names.ts";
 import type {
   Address,
@@ -13,27 +13,27 @@ import type {
   NodeTotals,
   Preconditions,
 } from "../catalog/types.ts";
-import type { Asker } from "../consensus/types.ts";
+import type { Requester } from "../consensus/types.ts";
 import type { NodeStatus } from "../peers/status.ts";
 import type { ProgressStatus } from "../raft/types.ts";
 import type { LocalHolder, LostReplica } from "../storage/holder.ts";
 import type { ScrubProgress } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { FileState } from "../upkeep/file-state.ts";
-import type { OwnReplicas } from "../upkeep/own-replicas.ts";
+import type { ReplicaMaintenance } from "../upkeep/own-replicas.ts";
 import type { FilesAtRisk } from "../upkeep/risk-survey.ts";
-import type { KeyVerbs } from "./access-keys.ts";
+import type { KeyOperations } from "./access-keys.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
-import type { BucketVerbs } from "./folders/buckets.ts";
+import type { BucketOperations } from "./folders/buckets.ts";
 import type { Grant } from "./grant.ts";
-import type { VersionVerbs } from "./history/verbs.ts";
+import type { VersionOperations } from "./history/verbs.ts";
 import type { ListPage, ListRequest, UsagePage } from "./list-types.ts";
-import type { ManyVerbs, Together } from "./many/types.ts";
-import type { AskedOfGroup } from "./order-once.ts";
-import type { PublicationVerbs } from "./publications.ts";
-import type { RequestCommands } from "./request-commands.ts";
-import type { RuleVerbs } from "./rules.ts";
-import type { FileStanding, Standings } from "./standing.ts";
+import type { BatchOperations, SharedProposer } from "./many/types.ts";
+import type { MembershipContext } from "./order-once.ts";
+import type { PublicationOperations } from "./publications.ts";
+import type { RequestIdempotency } from "./request-commands.ts";
+import type { RuleOperations } from "./rules.ts";
+import type { FileHealth, HealthView } from "./standing.ts";
 import type { ClientUploads } from "./uploads/client-uploads.ts";
 import type { WhatIf, WhatIfRequest } from "./what-if.ts";
 
@@ -41,32 +41,32 @@ export type * from "./file-requests.ts";
 export type * from "./list-types.ts";
 
 /** What every change has besides its own facts. */
-export interface Asked {
+export interface RequestContext {
   /**
    * Whether the client has left; it may then have asked another node for the same. Left out: nothing waits for the
    * answer.
    */
-  readonly hasLeft?: (() => boolean) | undefined;
+  readonly isAborted?: (() => boolean) | undefined;
   /** Calls `told` when the client leaves; the result ends that. Left out: as above. */
-  readonly whenLeft?: WhenLeft | undefined;
+  readonly onAbort?: OnAbort | undefined;
   /** Whether bytes from the client wait here to be read; left out if that is unknown. */
-  readonly hasSent?: (() => boolean) | undefined;
+  readonly hasUnreadBytes?: (() => boolean) | undefined;
   /** Where the client may repeat the request, which then counts once. */
-  readonly commands?: RequestCommands | undefined;
+  readonly idempotency?: RequestIdempotency | undefined;
   /** The log refuses the change once the secret that proved this was replaced. */
   readonly grant: Grant;
   /** Orders the change together with those of other files, whose bytes go to the same nodes. */
-  readonly batch?: Together | undefined;
-  /** From `authenticateAhead`; left out if the read barrier was passed. Called only where that is needed. */
+  readonly batch?: SharedProposer | undefined;
+  /** From `authenticateOptimistically`; left out if the read barrier was passed. Called only where that is needed. */
   readonly confirm?: (() => Promise<void>) | undefined;
 }
 
 export interface VerifiedFile {
   readonly record: FileRecord;
-  readonly standing: FileStanding;
+  readonly health: FileHealth;
 }
 
-export interface DepositAnswer {
+export interface DepositResult {
   readonly outcome: DepositOutcome;
   readonly record: FileRecord;
 }
@@ -74,7 +74,7 @@ export interface DepositAnswer {
 export interface Retrieval {
   readonly record: FileRecord;
   /** The bytes of `[start, end)` at once, not to be written to, where this door has them in memory. */
-  atHand(range: { readonly start: number; readonly end: number }): Uint8Array | undefined;
+  readCached(range: { readonly start: number; readonly end: number }): Uint8Array | undefined;
   /**
    * Verified bytes of `[start, end)` from any replica; continues with another one if that fails. A chunk is valid until
    * the next one, or the end, is asked for.
@@ -85,7 +85,7 @@ export interface Retrieval {
 }
 
 /** A grant by what this node knows, which may be out of date. */
-export interface AheadGrant {
+export interface OptimisticGrant {
   readonly grant: Grant;
   /**
    * Passes the read barrier; resolves if the credentials are still valid. Not needed for changes, which the log checks.
@@ -95,14 +95,14 @@ export interface AheadGrant {
 }
 
 /** What a door passes on of a `DELETE /v1/files/{name}`. */
-export interface RemovalTerms extends Preconditions, Asked {
+export interface RemoveRequest extends Preconditions, RequestContext {
   /** As in the command `remove`. */
   readonly needsNoFile?: true | undefined;
 }
 
 /** `marker`: the delete marker of S3 that the removal has left; not known where the request was repeated. */
-export interface Removed {
-  readonly marker?: Marker | undefined;
+export interface RemoveResult {
+  readonly marker?: DeleteMarker | undefined;
 }
 
 /** What an edit would bring about. */
@@ -110,11 +110,11 @@ export interface EditPlan {
   readonly replicas: number;
   readonly bytesToCopy: number;
   readonly bytesToFree: number;
-  readonly copyTo: readonly PlannedRoom[];
-  readonly freeOn: readonly PlannedRoom[];
+  readonly copyTo: readonly PlannedSpace[];
+  readonly freeOn: readonly PlannedSpace[];
 }
 /** The room that a node has left afterwards; undefined if its free bytes are unknown. */
-export interface PlannedRoom {
+export interface PlannedSpace {
   readonly node: NodeId;
   readonly roomAfterBytes: number | undefined;
 }
@@ -211,28 +211,28 @@ export interface ClusterStatus {
   readonly trouble: string | undefined;
 }
 
-export interface UnsafeFile extends FileStanding {
+export interface UnsafeFile extends FileHealth {
   readonly record: FileRecord;
 }
 
 /** A page, made from a limited number of records: so it may be short or empty and still have a `next`. */
-export interface UnsafePage<Place> {
+export interface UnsafePage<Cursor> {
   readonly files: readonly UnsafeFile[];
   /** The last record that was read; undefined at the end. */
-  readonly next: Place | undefined;
+  readonly next: Cursor | undefined;
 }
 
-export interface PageRequest<Place> {
-  readonly after: Place | undefined;
+export interface PageRequest<Cursor> {
+  readonly after: Cursor | undefined;
   readonly limit: number;
   /** Whether the client has left. */
-  readonly hasLeft: () => boolean;
+  readonly isAborted: () => boolean;
 }
 
 /** A file's place in the order of all: by client, then by name. */
-export type FilePlace = Pick<FileRecord, "clientId" | "name">;
+export type FileCursor = Pick<FileRecord, "clientId" | "name">;
 
-export interface UnsafeFilesRequest extends PageRequest<FilePlace> {
+export interface UnsafeFilesRequest extends PageRequest<FileCursor> {
   /** Undefined: the files of all clients, for operators. */
   readonly grant: Grant | undefined;
   /** Undefined: in any state but `safe`. */
@@ -244,7 +244,7 @@ export interface HeldFilesRequest extends PageRequest<BlobId> {
 }
 
 /** What a new secret is set with. */
-export interface NewSecret extends Pick<Partial<Asked>, "hasLeft"> {
+export interface SetSecretOptions extends Pick<Partial<RequestContext>, "isAborted"> {
   readonly secret?: string | undefined;
 }
 
@@ -266,20 +266,20 @@ export interface Credentials {
  *
  * A depositor's request is `authenticate` and then one verb. `authenticate` passes the read barrier, and the verb reads
  * the catalog after it: one barrier makes the whole request linearizable, so no verb passes a second one. A change needs
- * none, because the log decides it: after `authenticateAhead` it passes the barrier itself if it must (`change.ts`).
+ * none, because the log decides it: after `authenticateOptimistically` it passes the barrier itself if it must (`change.ts`).
  * `clusterStatus` and `clusterEvents` need none: they tell how this node sees things. Neither do an operator's changes:
  * they are decided in the log.
  */
-export interface Depot extends KeyVerbs, ManyVerbs {
+export interface Service extends KeyOperations, BatchOperations {
   /** @throws `invalid-header`: the client of these credentials exists, and has another secret now. */
   registerClient(
     label: string | undefined,
-    asked?: Pick<Asked, "hasLeft"> & { readonly credentials?: Credentials | undefined },
+    context?: Pick<RequestContext, "isAborted"> & { readonly credentials?: Credentials | undefined },
   ): Promise<{ readonly client: ClientRecord; readonly secret: string }>;
   /** @throws `unauthenticated`: the same for an unknown client and a wrong secret. */
   authenticate(credentials: Credentials): Promise<Grant>;
   /** For verbs that take `confirm`: does not wait for the barrier where this node knows the client already. */
-  authenticateAhead(credentials: Credentials): Promise<AheadGrant>;
+  authenticateOptimistically(credentials: Credentials): Promise<OptimisticGrant>;
   /** Whether the secret that proved it still opens anything, as far as this node has applied. */
   isValid(grant: Grant): boolean;
   /**
@@ -289,9 +289,9 @@ export interface Depot extends KeyVerbs, ManyVerbs {
    */
   signer(accessKey: string): Promise<Signer | undefined>;
   /** The new secret is random if left out; setting the one that the client has changes nothing. */
-  rotateSecret(grant: Grant, asked?: NewSecret): Promise<{ readonly secret: string }>;
+  rotateSecret(grant: Grant, context?: SetSecretOptions): Promise<{ readonly secret: string }>;
   /** The same for a client that has lost its own, by operators. */
-  giveSecret(clientId: ClientId, asked?: NewSecret): Promise<{ readonly secret: string }>;
+  resetSecret(clientId: ClientId, context?: SetSecretOptions): Promise<{ readonly secret: string }>;
   /** Clients by id after `after`, for operators. */
   clients(page: {
     readonly after: ClientId | undefined;
@@ -301,23 +301,23 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   editClient(
     clientId: ClientId,
     edit: Pick<Extract<Command, { type: "edit-client" }>, "label" | "quotaBytes" | "isDisabled">,
-    asker?: Asker,
+    requester?: Requester,
   ): Promise<ClientRecord>;
-  readonly publications: PublicationVerbs;
-  deposit(request: DepositRequest): Promise<DepositAnswer>;
+  readonly publications: PublicationOperations;
+  deposit(request: DepositRequest): Promise<DepositResult>;
   /** The result of a repeated deposit, whatever its bytes; undefined if it was not carried out. */
-  formerDeposit(request: Pick<DepositRequest, "grant" | "name" | "commands">): Promise<DepositAnswer | undefined>;
+  storedDeposit(request: Pick<DepositRequest, "grant" | "name" | "idempotency">): Promise<DepositResult | undefined>;
   /** Uploads in parts, on any node. */
   readonly uploads: ClientUploads;
-  readonly buckets: BucketVerbs;
-  readonly rules: RuleVerbs;
-  readonly versions: VersionVerbs;
+  readonly buckets: BucketOperations;
+  readonly rules: RuleOperations;
+  readonly versions: VersionOperations;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
   record(grant: Grant, name: FileName): Promise<FileRecord>;
   /** The standing of a file whose record one of these verbs returned. */
-  standing(record: FileRecord): FileStanding;
+  health(record: FileRecord): FileHealth;
   /** The same for many files, by the present state of the nodes. */
-  standings(): Standings;
+  healthView(): HealthView;
   /**
    * The standing of a file after each of its nodes has read its replica to the end, with its present record.
    * @throws {DepositoError} `file-not-found`: it was removed meanwhile; the signal's reason
@@ -334,14 +334,14 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   ): Promise<FileRecord>;
   /** The effect of an `edit`, or its refusal; changes nothing. */
   planEdit(request: EditRequest): Promise<EditPlan>;
-  remove(name: FileName, terms: RemovalTerms): Promise<Removed>;
+  remove(name: FileName, request: RemoveRequest): Promise<RemoveResult>;
   /** @throws {DepositoError} `upload-aborted` once the client has left. */
   list(request: ListRequest): Promise<ListPage>;
   /** What the files take that `list` would find, folder by folder. @throws likewise */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
   /** Files that are not safe, of one client or of all. @throws {DepositoError} `upload-aborted` once the client has left. */
-  unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FilePlace>>;
+  unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
   /** As `whatIf` of `what-if.ts`. */
   whatIf(request: WhatIfRequest): Promise<WhatIf>;
   /** Files that keep a node from being emptied until an operator acts. @throws likewise, and `node-not-found` */
@@ -350,25 +350,25 @@ export interface Depot extends KeyVerbs, ManyVerbs {
   clusterEvents(listener: (event: ClusterEvent) => void): () => void;
   /** Reports the progress of the replicas of the client's own files, until the result is called. */
   fileEvents(grant: Grant, listener: (event: FileEvent) => void): () => void;
-  addMember(id: NodeId, peer: Address, asked?: AskedOfGroup): Promise<NodeMembership>;
-  removeMember(id: NodeId, options: AskedOfGroup & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
-  drainMember(id: NodeId, options: AskedOfGroup & { readonly cancel: boolean }): Promise<NodeMembership>;
+  addMember(id: NodeId, peer: Address, context?: MembershipContext): Promise<NodeMembership>;
+  removeMember(id: NodeId, options: MembershipContext & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
+  drainMember(id: NodeId, options: MembershipContext & { readonly cancel: boolean }): Promise<NodeMembership>;
   moveLeadership(to: NodeId): Promise<{ readonly term: number }>;
   raiseLevel(): Promise<{ readonly level: number }>;
 }
 
 /** The depot of a running node, with the upkeep of the replicas on its own disk. */
-export interface RunningDepot extends Depot {
+export interface RunningService extends Service {
   /** Starts the upkeep of this node's replicas; called once the catalog can be read. */
   start(): void;
   /** Called with a replica that was found damaged or gone while another node read it. */
   reportLost(lost: LostReplica): void;
   /** This node's disk, for the clients of peers, which have priority over its own background work. */
-  readonly forPeers: LocalHolder;
-  /** As `OwnReplicas` has it. */
-  readonly prove: OwnReplicas["prove"];
+  readonly peerHolder: LocalHolder;
+  /** As `ReplicaMaintenance` has it. */
+  readonly prove: ReplicaMaintenance["prove"];
   /** The uploads that this node itself keeps. */
-  readonly ownUploads: UploadHolder;
+  readonly localUploads: UploadHolder;
   /** The progress of this node's scrub. */
   scrub(): ScrubProgress;
   /** Starts nothing new; resolves when what is under way on this node's disk has ended. */

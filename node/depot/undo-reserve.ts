@@ -5,20 +5,20 @@
 import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { readClient } from "../catalog/tables.ts";
-import { type DiskRoom, reserveBytes } from "../upkeep/disk/room.ts";
+import { type DiskSpace, headroomBytes } from "../upkeep/disk/room.ts";
 import type { Grant } from "./grant.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ServiceOptions } from "./options.ts";
 
-export type ReserveOptions = Pick<DepotOptions, "self" | "replication" | "gossip" | "freeBytes">;
+export type ReserveOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "freeBytes">;
 
 /** The bytes of each node's free space that this key may not take; undefined: it may take all. */
 export function reserveFor(options: ReserveOptions, grant: Grant): ((node: NodeId) => number) | undefined {
-  if (grant.isWhole) return undefined;
+  if (grant.hasFullAccess) return undefined;
   const { replication } = options;
   // The totals do not tell the undo history from the versions of S3, so those of other clients count as undo history here.
   const { versionBytes = 0 } = readClient(replication.catalog, grant.clientId) ?? {};
-  if ((replication.totals().former?.bytes ?? 0) <= versionBytes) return undefined;
-  return (node) => reserveBytes(diskOf(options, node));
+  if ((replication.totals().noncurrent?.bytes ?? 0) <= versionBytes) return undefined;
+  return (node) => headroomBytes(diskOf(options, node));
 }
 
 export function reserveRefusal(): DepositoError {
@@ -28,7 +28,7 @@ export function reserveRefusal(): DepositoError {
   );
 }
 
-function diskOf({ self, replication, gossip, freeBytes }: ReserveOptions, node: NodeId): DiskRoom {
+function diskOf({ self, replication, gossip, freeBytes }: ReserveOptions, node: NodeId): DiskSpace {
   const status = gossip.of(node)?.status;
   const usedBytes = status?.bytes ?? replication.totals().nodes.get(node)?.bytes ?? 0;
   return { usedBytes, freeBytes: node === self ? freeBytes() : (status?.freeBytes ?? 0) };

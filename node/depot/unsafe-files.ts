@@ -4,49 +4,49 @@
  */
 import { DepositoError } from "../base/errors.ts";
 import type { BlobId, NodeId } from "../base/ids.ts";
-import { inPieces, type Pace } from "../base/spare-time.ts";
+import { type Throttle, throttlePages } from "../base/spare-time.ts";
 import type { KeyRange } from "../catalog/key-space.ts";
-import { blobRange, everyFile, fileKey, fileRange, keyAfter, parseBlobKey, parseFileKey } from "../catalog/keys.ts";
+import { allFilesRange, blobRange, fileKey, fileRange, keyAfter, parseBlobKey, parseFileKey } from "../catalog/keys.ts";
 import { blobOfRow, fileOfRow, readFile } from "../catalog/tables.ts";
 import type { CatalogReader } from "../catalog/types.ts";
-import { type Nodes, remedyForCount } from "../upkeep/file-state.ts";
-import type { FilesAtRisk, RiskSurvey } from "../upkeep/risk-survey.ts";
-import { nodesNow, standingOf, stateNow } from "./file-standing.ts";
-import type { DepotOptions } from "./options.ts";
-import type { FilePlace, HeldFilesRequest, PageRequest, UnsafeFile, UnsafeFilesRequest, UnsafePage } from "./types.ts";
+import { type ClusterView, remedyForCount } from "../upkeep/file-state.ts";
+import type { FilesAtRisk, RiskCounter } from "../upkeep/risk-survey.ts";
+import { currentFileState, currentNodes, healthOf } from "./file-standing.ts";
+import type { ServiceOptions } from "./options.ts";
+import type { FileCursor, HeldFilesRequest, PageRequest, UnsafeFile, UnsafeFilesRequest, UnsafePage } from "./types.ts";
 
-export type UnsafeFilesOptions = Pick<DepotOptions, "replication" | "gossip"> & { readonly pace: Pace };
+export type UnsafeFilesOptions = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
 
-const rowsAtOnce = 200;
+const rowsPerRead = 200;
 /** The rows that are read for one page: some hundredths of a second of work. */
 const rowsPerPage = 20_000;
 
 /** @throws {DepositoError} `upload-aborted` once the client has left. */
 export async function unsafeFiles(
   options: UnsafeFilesOptions,
-  survey: Pick<RiskSurvey, "read">,
+  survey: Pick<RiskCounter, "read">,
   request: UnsafeFilesRequest,
-): Promise<UnsafePage<FilePlace>> {
+): Promise<UnsafePage<FileCursor>> {
   const { grant, state: wanted, after } = request;
   const { isExact, ...risk } = survey.read();
-  const all = isExact ? filesIn(wanted, risk) : Number.POSITIVE_INFINITY;
-  if (all === 0) return { files: [], next: undefined };
+  const total = isExact ? countInState(wanted, risk) : Number.POSITIVE_INFINITY;
+  if (total === 0) return { files: [], next: undefined };
   // Of one client, or behind the first page, there may be fewer.
-  const most = grant === undefined && after === undefined ? all : Number.POSITIVE_INFINITY;
+  const maxFiles = grant === undefined && after === undefined ? total : Number.POSITIVE_INFINITY;
   const range =
     grant === undefined
-      ? everyFile(after && fileKey(after.clientId, after.name))
+      ? allFilesRange(after && fileKey(after.clientId, after.name))
       : fileRange(grant.clientId, grant.folder, after?.name);
-  const look = (row: Row): UnsafeFile | undefined => {
+  const inspect = (row: Row): UnsafeFile | undefined => {
     const record = fileOfRow(row);
-    const state = stateNow(options, record);
+    const state = currentFileState(options, record);
     if (state === "safe" || (wanted !== undefined && state !== wanted)) return undefined;
-    return { record, ...standingOf(options, record) };
+    return { record, ...healthOf(options, record) };
   };
-  return await gather(options, range, request, look, parseFileKey, most);
+  return await collectPage(options, range, request, inspect, parseFileKey, maxFiles);
 }
 
-function filesIn(state: UnsafeFilesRequest["state"], { short, atRisk, unreadable, lost }: FilesAtRisk): number {
+function countInState(state: UnsafeFilesRequest["state"], { short, atRisk, unreadable, lost }: FilesAtRisk): number {
   switch (state) {
     case undefined:
       return short;
@@ -67,42 +67,46 @@ export async function heldFiles(options: UnsafeFilesOptions, request: HeldFilesR
   const { catalog } = options.replication;
   if (!options.replication.members().some(({ id }) => id === node))
     throw new DepositoError("node-not-found", `there is no node ${node} in the group`);
-  const look = (row: Row): UnsafeFile | undefined => {
+  const inspect = (row: Row): UnsafeFile | undefined => {
     const { clientId, name, blob } = blobOfRow(row);
     const record = readFile(catalog, clientId, name);
     if (record?.blob.blobId !== blob.blobId || !record.holders.some((holder) => holder.node === node)) return undefined;
-    const standing = standingOf(options, record);
-    const remedy = standing.state === "unreachable" ? standing.remedy : remedyForCount(record, without(node, options));
-    return remedy === "wait" ? undefined : { record, ...standing, remedy };
+    const health = healthOf(options, record);
+    const remedy = health.state === "unreachable" ? health.remedy : remedyForCount(record, nodesWithout(node, options));
+    return remedy === "wait" ? undefined : { record, ...health, remedy };
   };
-  return await gather(options, blobRange(after), request, look, parseBlobKey);
+  return await collectPage(options, blobRange(after), request, inspect, parseBlobKey);
 }
 
-function without(node: NodeId, options: UnsafeFilesOptions): Nodes {
-  const nodes = nodesNow(options);
+function nodesWithout(node: NodeId, options: UnsafeFilesOptions): ClusterView {
+  const nodes = currentNodes(options);
   return { ...nodes, members: nodes.members.filter(({ id }) => id !== node) };
 }
 
 type Row = Awaited<ReturnType<CatalogReader["range"]>>[number];
 
-async function gather<Place>(
-  { replication, pace }: UnsafeFilesOptions,
+async function collectPage<Cursor>(
+  { replication, throttle }: UnsafeFilesOptions,
   range: KeyRange,
-  { limit, hasLeft }: PageRequest<Place>,
-  look: (row: Row) => UnsafeFile | undefined,
-  placeOf: (key: Uint8Array) => Place,
-  most = Number.POSITIVE_INFINITY,
-): Promise<UnsafePage<Place>> {
+  { limit, isAborted }: PageRequest<Cursor>,
+  inspect: (row: Row) => UnsafeFile | undefined,
+  cursorOf: (key: Uint8Array) => Cursor,
+  maxFiles = Number.POSITIVE_INFINITY,
+): Promise<UnsafePage<Cursor>> {
   const files: UnsafeFile[] = [];
   let seen = 0;
   let lastKey: Uint8Array | undefined;
-  for await (const some of inPieces(pace, new AbortController().signal, lookedAt(replication.catalog, range, look))) {
-    if (hasLeft()) throw new DepositoError("upload-aborted", "the client went away");
-    for (const { key, file } of some) {
+  for await (const chunk of throttlePages(
+    throttle,
+    new AbortController().signal,
+    scanRows(replication.catalog, range, inspect),
+  )) {
+    if (isAborted()) throw new DepositoError("upload-aborted", "the client went away");
+    for (const { key, file } of chunk) {
       if (lastKey !== undefined && (files.length === limit || seen === rowsPerPage))
-        return { files, next: placeOf(lastKey) };
+        return { files, next: cursorOf(lastKey) };
       if (file !== undefined) files.push(file);
-      if (files.length === most) return { files, next: undefined };
+      if (files.length === maxFiles) return { files, next: undefined };
       seen += 1;
       lastKey = key;
     }
@@ -110,16 +114,16 @@ async function gather<Place>(
   return { files, next: undefined };
 }
 
-async function* lookedAt(
+async function* scanRows(
   catalog: CatalogReader,
   { from, before }: KeyRange,
-  look: (row: Row) => UnsafeFile | undefined,
+  inspect: (row: Row) => UnsafeFile | undefined,
 ): AsyncGenerator<readonly { readonly key: Uint8Array; readonly file: UnsafeFile | undefined }[]> {
   let next: Uint8Array | undefined = from;
   while (next !== undefined) {
-    const rows: readonly Row[] = await catalog.range({ from: next, before, limit: rowsAtOnce });
-    yield rows.map((row) => ({ key: row.key, file: look(row) }));
-    const last = rows.length < rowsAtOnce ? undefined : rows.at(-1);
+    const rows: readonly Row[] = await catalog.range({ from: next, before, limit: rowsPerRead });
+    yield rows.map((row) => ({ key: row.key, file: inspect(row) }));
+    const last = rows.length < rowsPerRead ? undefined : rows.at(-1);
     next = last && keyAfter(last.key);
   }
 }

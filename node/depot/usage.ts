@@ -1,5 +1,5 @@
 import { DepositoError } from "../base/errors.ts";
-import type { Pace } from "../base/spare-time.ts";
+import type { Throttle } from "../base/spare-time.ts";
 import { modifiedAtOf } from "../catalog/file-changes.ts";
 import { fileRange } from "../catalog/keys.ts";
 import { listedFile } from "../catalog/listed-file.ts";
@@ -8,48 +8,48 @@ import type { Row } from "../catalog/tables.ts";
 import { addToClient, clientTotalsOf, noClientTotals } from "../catalog/totals.ts";
 import type { ClientTotals, FileRecord } from "../catalog/types.ts";
 import type { Replication } from "../consensus/types.ts";
-import { pagesOfRows } from "../upkeep/holder/row-pages.ts";
+import { throttledScan } from "../upkeep/holder/row-pages.ts";
 import { groupOf } from "./list.ts";
 import type { FolderUsage, ListRequest, UsagePage } from "./types.ts";
 
 interface UsageOptions {
   readonly replication: Pick<Replication, "catalog">;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
 }
 
 /** One request reads no more: some tenths of a second of work. */
-const mostFiles = 100_000;
+const maxFiles = 100_000;
 
 /**
  * What the files under a prefix take, all of them and by folder: the groups that a list has for the same request.
  *
- * A page has at most `limit` folders and `mostFiles` files. So a large folder may go on in the next page, and the sums of all
+ * A page has at most `limit` folders and `maxFiles` files. So a large folder may go on in the next page, and the sums of all
  * pages are to be added.
  * @throws {DepositoError} `upload-aborted` once the client has left.
  */
 export async function usage(
   options: UsageOptions,
   request: ListRequest,
-  filesAtOnce: number = mostFiles,
+  filesPerPage: number = maxFiles,
 ): Promise<UsagePage> {
   const { clientId } = request.grant;
-  const within = isHidden(request.prefix) ? undefined : request.grant.within(request.prefix);
+  const allowedPrefix = isHidden(request.prefix) ? undefined : request.grant.narrowPrefix(request.prefix);
   let sum = noClientTotals;
   const folders = new Map<string, FolderUsage>();
   const page = (next?: string): UsagePage => ({ ...sum, folders: [...folders.values()], next });
-  if (within === undefined) return page();
-  const walk = {
+  if (allowedPrefix === undefined) return page();
+  const scan = {
     signal: new AbortController().signal,
-    range: fileRange(clientId, within, request.after),
+    range: fileRange(clientId, allowedPrefix, request.after),
     read: (row: Row) => listedFile(clientId, row),
   };
   let last: string | undefined;
-  for await (const files of pagesOfRows(options, walk)) {
-    if (request.hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+  for await (const files of throttledScan(options, scan)) {
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     for (const file of files) {
       const prefix = groupOf(file.name, request);
-      const isOneMore = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;
-      if (isOneMore || sum.files === filesAtOnce) return page(last);
+      const exceedsLimit = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;
+      if (exceedsLimit || sum.files === filesPerPage) return page(last);
       sum = add(sum, file);
       if (prefix !== undefined) folders.set(prefix, withFile(folders.get(prefix), prefix, file));
       last = file.name;

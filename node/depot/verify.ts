@@ -2,14 +2,14 @@ import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { readFile } from "../catalog/tables.ts";
 import type { FileRecord, Holder } from "../catalog/types.ts";
-import type { OwnReplicas } from "../upkeep/own-replicas.ts";
-import { nodesNow, standingsBy } from "./file-standing.ts";
-import type { DepotOptions } from "./options.ts";
+import type { ReplicaMaintenance } from "../upkeep/own-replicas.ts";
+import { currentNodes, healthViewOf } from "./file-standing.ts";
+import type { ServiceOptions } from "./options.ts";
 import { fileNotFound } from "./record.ts";
-import type { FileStanding } from "./standing.ts";
+import type { FileHealth } from "./standing.ts";
 import type { VerifiedFile } from "./types.ts";
 
-type VerifyOptions = Pick<DepotOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger">;
+type VerifyOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger">;
 
 /**
  * The standing of a file after every node that is up has read its replica to the end. Damaged replicas are reported and made
@@ -18,84 +18,89 @@ type VerifyOptions = Pick<DepotOptions, "self" | "replication" | "gossip" | "pee
  */
 export async function verify(
   options: VerifyOptions,
-  own: Pick<OwnReplicas, "prove">,
-  asked: FileRecord,
+  localReplicas: Pick<ReplicaMaintenance, "prove">,
+  requested: FileRecord,
   signal: AbortSignal,
 ): Promise<VerifiedFile> {
   const { catalog } = options.replication;
-  for (let record = asked; ; ) {
-    const { standing: named, unsound } = await readReplicas(options, own, record, signal);
-    const standing = named.state === "lost" ? await askOthers(options, own, record, named, signal) : named;
-    if (unsound.length === 0) return { record, standing };
+  for (let record = requested; ; ) {
+    const { health: holderHealth, damagedOn } = await readReplicas(options, localReplicas, record, signal);
+    const health =
+      holderHealth.state === "lost"
+        ? await probeOtherNodes(options, localReplicas, record, holderHealth, signal)
+        : holderHealth;
+    if (damagedOn.length === 0) return { record, health };
     // The file may have been replaced, or its replica moved: then it is right that the node has none.
     await options.replication.barrier();
-    const now = readFile(catalog, record.clientId, record.name);
-    if (now === undefined) throw fileNotFound();
-    const isHolder = (node: NodeId) => now.holders.some((holder) => holder.node === node);
-    if (now.blob.blobId === record.blob.blobId && unsound.every(isHolder)) return { record, standing };
-    record = now;
+    const current = readFile(catalog, record.clientId, record.name);
+    if (current === undefined) throw fileNotFound();
+    const isHolder = (node: NodeId) => current.holders.some((holder) => holder.node === node);
+    if (current.blob.blobId === record.blob.blobId && damagedOn.every(isHolder)) return { record, health };
+    record = current;
   }
 }
 
 async function readReplicas(
   options: VerifyOptions,
-  own: Pick<OwnReplicas, "prove">,
+  localReplicas: Pick<ReplicaMaintenance, "prove">,
   record: FileRecord,
   signal: AbortSignal,
-): Promise<Pick<VerifiedFile, "standing"> & { readonly unsound: readonly NodeId[] }> {
+): Promise<Pick<VerifiedFile, "health"> & { readonly damagedOn: readonly NodeId[] }> {
   const { clock } = options;
-  const beganAt = clock.wallMs();
-  const nodes = nodesNow(options);
+  const startedAt = clock.wallMs();
+  const nodes = currentNodes(options);
   const silent = new Set<NodeId>();
-  const unsound: NodeId[] = [];
-  const look = async (holder: Holder): Promise<Holder> => {
+  const damagedOn: NodeId[] = [];
+  const check = async (holder: Holder): Promise<Holder> => {
     const { node, state } = holder;
     if (state !== "present" || nodes.isSilent(node)) return holder;
-    const isSound = await isSoundOn(options, own, node, record, signal);
-    if (isSound === false) {
-      unsound.push(node);
+    const isIntact = await isIntactOn(options, localReplicas, node, record, signal);
+    if (isIntact === false) {
+      damagedOn.push(node);
       return { node, state: "missing", lane: "repair", damaged: true };
     }
-    if (isSound === null) silent.add(node);
+    if (isIntact === null) silent.add(node);
     return holder;
   };
-  const holders = await Promise.all(record.holders.map(look));
+  const holders = await Promise.all(record.holders.map(check));
   const isSilent = (node: NodeId) => silent.has(node) || nodes.isSilent(node);
-  const { placement, ...standing } = standingsBy({ ...nodes, isSilent }).of({ ...record, holders });
-  const verified = placement.map((each) => (each.state === "present" ? { ...each, verifiedAt: beganAt } : each));
-  return { standing: { ...standing, placement: verified }, unsound };
+  const { placement, ...health } = healthViewOf({ ...nodes, isSilent }).of({ ...record, holders });
+  const verified = placement.map((each) => (each.state === "present" ? { ...each, verifiedAt: startedAt } : each));
+  return { health: { ...health, placement: verified }, damagedOn };
 }
 
 /**
  * A file without a replica on any node that its record names. Others may have one, as after a restore; from there it is made anew. It is
  * lost where every member has said that it has none.
  */
-async function askOthers(
+async function probeOtherNodes(
   options: VerifyOptions,
-  own: Pick<OwnReplicas, "prove">,
+  localReplicas: Pick<ReplicaMaintenance, "prove">,
   record: FileRecord,
-  standing: FileStanding,
+  health: FileHealth,
   signal: AbortSignal,
-): Promise<FileStanding> {
-  const wasAsked = (node: NodeId) =>
+): Promise<FileHealth> {
+  const wasChecked = (node: NodeId) =>
     record.holders.some((holder) => holder.node === node && holder.state === "present");
-  const others = options.replication.members().filter(({ id, state }) => state !== "lost" && !wasAsked(id));
-  const areSound = await Promise.all(others.map(({ id }) => isSoundOn(options, own, id, record, signal)));
-  if (areSound.includes(true)) return { ...standing, state: "at-risk", remedy: "wait" };
-  return areSound.includes(null) ? { ...standing, state: "unreachable", remedy: "return-node" } : standing;
+  const others = options.replication.members().filter(({ id, state }) => state !== "lost" && !wasChecked(id));
+  const results = await Promise.all(others.map(({ id }) => isIntactOn(options, localReplicas, id, record, signal)));
+  if (results.includes(true)) return { ...health, state: "at-risk", remedy: "wait" };
+  return results.includes(null) ? { ...health, state: "unreachable", remedy: "return-node" } : health;
 }
 
 /** Whether all of a node's replica is there and right; null: it cannot tell now. @throws the signal's reason */
-async function isSoundOn(
+async function isIntactOn(
   { self, peers, logger }: VerifyOptions,
-  own: Pick<OwnReplicas, "prove">,
+  localReplicas: Pick<ReplicaMaintenance, "prove">,
   node: NodeId,
   { blob }: FileRecord,
   signal: AbortSignal,
 ): Promise<boolean | null> {
   try {
-    const [isSound = null] = await (node === self ? own.prove([blob], signal) : peers.prove(node, [blob], signal));
-    return isSound;
+    const [isIntact = null] = await (node === self
+      ? localReplicas.prove([blob], signal)
+      : peers.verify(node, [blob], signal));
+    return isIntact;
   } catch (error) {
     signal.throwIfAborted();
     if (!(error instanceof DepositoError)) throw error;

@@ -1,20 +1,22 @@
 import type { FileName } from "../catalog/names.ts";
 import type { Grant } from "../depot/grant.ts";
-import { type RepeatedRequest, RequestCommands } from "../depot/request-commands.ts";
-import type { Asked } from "../depot/types.ts";
-import { conditionFields } from "./conditions.ts";
-import type { Exchange, Reply } from "./exchange.ts";
-import { keyOf } from "./headers/idempotency-key.ts";
+import { RequestIdempotency, type RequestIdentity } from "../depot/request-commands.ts";
+import type { RequestContext } from "../depot/types.ts";
+import { conditionHeaders } from "./conditions.ts";
+import type { ApiResponse, Exchange } from "./exchange.ts";
+import { idempotencyKeyOf } from "./headers/idempotency-key.ts";
 
 /** Whether the client of a request has sent more than was read, and whether and when it leaves. */
-export function clientOf(response: Reply): Required<Pick<Asked, "hasLeft" | "whenLeft" | "hasSent">> {
+export function connectionStateOf(
+  response: ApiResponse,
+): Required<Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes">> {
   return {
-    hasSent: () => response.req.readableLength > 0,
-    hasLeft: () => response.destroyed,
-    whenLeft: (told) => {
-      response.once("close", told);
-      if (response.destroyed) queueMicrotask(told); // `close` was emitted already
-      return () => void response.off("close", told);
+    hasUnreadBytes: () => response.req.readableLength > 0,
+    isAborted: () => response.destroyed,
+    onAbort: (listener) => {
+      response.once("close", listener);
+      if (response.destroyed) queueMicrotask(listener); // `close` was emitted already
+      return () => void response.off("close", listener);
     },
   };
 }
@@ -22,24 +24,30 @@ export function clientOf(response: Reply): Required<Pick<Asked, "hasLeft" | "whe
 /** As they were sent: a date is made a tag of the present file before the request is carried out. */
 function conditionsOf(request: Exchange["request"]): string {
   // `headersDistinct` is built from all fields on first use, and most requests have no condition.
-  const sent = (name: string) => (request.headers[name] === undefined ? undefined : request.headersDistinct[name]);
-  return JSON.stringify(conditionFields.map(sent));
+  const valuesOf = (name: string) => (request.headers[name] === undefined ? undefined : request.headersDistinct[name]);
+  return JSON.stringify(conditionHeaders.map(valuesOf));
 }
 
 /** The terms that every change of a file has, by its request. @throws {DepositoError} `invalid-header` */
-export function askedBy(
+export function requestContextOf(
   { request, response }: Exchange,
   grant: Grant,
   {
-    said = "",
-    ...of
-  }: { readonly name: FileName; readonly verb: RepeatedRequest["verb"]; readonly said?: string | undefined },
-): Asked {
-  const key = keyOf(request);
+    fingerprint = "",
+    ...identity
+  }: {
+    readonly name: FileName;
+    readonly operation: RequestIdentity["operation"];
+    readonly fingerprint?: string | undefined;
+  },
+): RequestContext {
+  const key = idempotencyKeyOf(request);
   return {
-    ...clientOf(response),
-    commands:
-      key === undefined ? undefined : new RequestCommands({ ...of, grant, key, said: conditionsOf(request) + said }),
+    ...connectionStateOf(response),
+    idempotency:
+      key === undefined
+        ? undefined
+        : new RequestIdempotency({ ...identity, grant, key, fingerprint: conditionsOf(request) + fingerprint }),
     grant,
   };
 }

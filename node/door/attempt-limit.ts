@@ -10,32 +10,32 @@ const maxExhausted = 10_000;
 /** How often one address (an IPv6 one counts as its /56) may attempt something in a minute. */
 export class AttemptLimit {
   readonly #clock: Clock;
-  readonly #what: string;
+  readonly #description: string;
   readonly #middleware: ReturnType<typeof rateLimit>;
   /** Addresses over the limit, and until when by the monotonic clock, so that a refusal is cheap. */
   readonly #exhausted = new Map<string, number>();
 
-  constructor(options: { readonly what: string; readonly perMinute: number; readonly clock: Clock }) {
+  constructor(options: { readonly description: string; readonly perMinute: number; readonly clock: Clock }) {
     this.#clock = options.clock;
-    this.#what = options.what;
+    this.#description = options.description;
     this.#middleware = rateLimit({
       windowMs,
       limit: options.perMinute,
-      keyGenerator: addressOf,
+      keyGenerator: clientAddressOf,
       standardHeaders: false,
       legacyHeaders: false,
       validate: false,
-      handler: (request) => this.#exhaust(addressOf(request)),
+      handler: (request) => this.#exhaust(clientAddressOf(request)),
     });
   }
 
   #refuseExhausted(request: Request, response: Response): void {
     if (this.#exhausted.size === 0) return;
-    const address = addressOf(request);
-    const leftMs = (this.#exhausted.get(address) ?? 0) - this.#clock.monotonicMs();
-    if (leftMs > 0) {
-      response.setHeader("Retry-After", String(Math.ceil(leftMs / 1000)));
-      throw new DepositoError("too-many-requests", `too many ${this.#what} from this address`);
+    const address = clientAddressOf(request);
+    const remainingMs = (this.#exhausted.get(address) ?? 0) - this.#clock.monotonicMs();
+    if (remainingMs > 0) {
+      response.setHeader("Retry-After", String(Math.ceil(remainingMs / 1000)));
+      throw new DepositoError("too-many-requests", `too many ${this.#description} from this address`);
     }
     this.#exhausted.delete(address);
   }
@@ -62,7 +62,7 @@ export class AttemptLimit {
 const lastAddresses = new WeakMap<Socket, { readonly forwardedFor: unknown; readonly address: string }>();
 
 /** The address of a request's client, also behind trusted proxies; an IPv6 address counts as its /56. */
-export function addressOf(request: Request): string {
+export function clientAddressOf(request: Request): string {
   const { socket, headers } = request;
   const forwardedFor = headers["x-forwarded-for"];
   const last = lastAddresses.get(socket);

@@ -5,9 +5,9 @@ import { type Metrics, meterOf } from "../base/metrics.ts";
 import { appendText } from "../storage/system/append.ts";
 
 /** Lines beyond that are lost, and counted, while the disk is behind. */
-const mostWaitingCharacters = 16 << 20;
+const maxBufferedCharacters = 16 << 20;
 /** A disk that hangs must not keep the node from ending. */
-const lastWriteMs = 2000;
+const closeTimeoutMs = 2000;
 
 export interface AuditLogOptions {
   /** Left out: nothing is noted. */
@@ -24,8 +24,8 @@ export interface AuditLogOptions {
  */
 export class AuditLog {
   readonly #options: AuditLogOptions & { readonly file: string };
-  #waiting: string[] = [];
-  #waitingCharacters = 0;
+  #buffered: string[] = [];
+  #bufferedCharacters = 0;
   #writing: Promise<void> | undefined;
   /** The last write may have left half a line. */
   #isTorn = false;
@@ -39,40 +39,40 @@ export class AuditLog {
   /** Undefined where nothing shall be noted. */
   static open({ file, ...options }: AuditLogOptions): AuditLog | undefined {
     const log = file === undefined ? undefined : new AuditLog({ ...options, file });
-    const { countEach } = meterOf(options.metrics);
-    countEach("deposito_audit_lines_total", "Lines for the audit log, written or lost", ["result"], () => [
+    const { labeledCounter } = meterOf(options.metrics);
+    labeledCounter("deposito_audit_lines_total", "Lines for the audit log, written or lost", ["result"], () => [
       [{ result: "written" }, log?.counts.written ?? 0],
       [{ result: "lost" }, log?.counts.lost ?? 0],
     ]);
     return log;
   }
 
-  note(facts: Readonly<Record<string, unknown>>): void {
+  append(fields: Readonly<Record<string, unknown>>): void {
     const { clock, node } = this.#options;
-    const line = `${JSON.stringify({ time: new Date(clock.wallMs()).toISOString(), node, ...facts })}\n`;
-    if (this.#waitingCharacters + line.length > mostWaitingCharacters) {
+    const line = `${JSON.stringify({ time: new Date(clock.wallMs()).toISOString(), node, ...fields })}\n`;
+    if (this.#bufferedCharacters + line.length > maxBufferedCharacters) {
       this.counts.lost += 1;
       return;
     }
-    this.#waiting.push(line);
-    this.#waitingCharacters += line.length;
+    this.#buffered.push(line);
+    this.#bufferedCharacters += line.length;
     this.#writing ??= this.#write();
   }
 
   /** Resolves when all is written, or was given up. */
   async close(): Promise<void> {
-    const { promise: isLate, resolve } = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.after(lastWriteMs, resolve);
-    await Promise.race([this.#writing, isLate]);
+    const { promise: timeout, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#options.clock.after(closeTimeoutMs, resolve);
+    await Promise.race([this.#writing, timeout]);
     cancel();
   }
 
   async #write(): Promise<void> {
     const { file, logger } = this.#options;
-    while (this.#waiting.length > 0) {
-      const lines = this.#waiting;
-      this.#waiting = [];
-      this.#waitingCharacters = 0;
+    while (this.#buffered.length > 0) {
+      const lines = this.#buffered;
+      this.#buffered = [];
+      this.#bufferedCharacters = 0;
       try {
         await appendText(file, `${this.#isTorn ? "\n" : ""}${lines.join("")}`);
         this.#isTorn = false;

@@ -1,13 +1,20 @@
 import { maxNameBytes } from "../catalog/names.ts";
-import type { Change, ChangeListener } from "../depot/applied-changes.ts";
+import type { AuditChange, ChangeListener } from "../depot/applied-changes.ts";
 import type { AuditLog } from "./audit-log.ts";
-import { type Audit, type ConcernedFile, type Exchange, fileNameOf, type Outcome, type Reply } from "./exchange.ts";
+import {
+  type ApiResponse,
+  type Audit,
+  type AuditedFile,
+  type AuditOutcome,
+  type Exchange,
+  fileNameOf,
+} from "./exchange.ts";
 
-const reading = /^(?:GET|HEAD|OPTIONS)$/;
+const readMethods = /^(?:GET|HEAD|OPTIONS)$/;
 /** Refused for who asked, or how often. */
-const turnedAway: readonly number[] = [401, 403, 429];
+const deniedStatuses: readonly number[] = [401, 403, 429];
 /** The only read that gives away every client's names. */
-const backup = "/v1/cluster/backup";
+const backupRoute = "/v1/cluster/backup";
 
 /**
  * Writes the audit lines of one request. Each change gets a line when it is applied, so a request for many files holds none back,
@@ -19,7 +26,7 @@ export class RequestAudit implements Audit {
   readonly #exchange: Exchange;
   /** A closed connection has no address. */
   readonly #address: string | undefined;
-  readonly #ownChanges = new Map<string, Change>();
+  readonly #targetChanges = new Map<string, AuditChange>();
   #hasEnded = false;
 
   constructor(log: AuditLog, exchange: Exchange) {
@@ -30,48 +37,49 @@ export class RequestAudit implements Audit {
 
   readonly onChange: ChangeListener = (change, isCertain) => {
     const { name } = change;
-    const isOwn = name !== undefined && !this.#hasEnded && this.#files().some((file) => file.name === name);
-    if (isOwn && isCertain && !this.#ownChanges.has(name)) this.#ownChanges.set(name, change);
-    else this.#note({ outcome: isCertain ? "done" : "broken-off", ...change });
+    const isTarget = name !== undefined && !this.#hasEnded && this.#files().some((file) => file.name === name);
+    if (isTarget && isCertain && !this.#targetChanges.has(name)) this.#targetChanges.set(name, change);
+    else this.#append({ outcome: isCertain ? "done" : "broken-off", ...change });
   };
 
   /** For one file of many that was not changed. Its name may be anything, so it is cut. */
-  notChanged(name: string, outcome: "refused" | "failed" = "refused"): void {
-    this.#note({ outcome, name: name.slice(0, maxNameBytes) });
+  logUnchanged(name: string, outcome: "refused" | "failed" = "refused"): void {
+    this.#append({ outcome, name: name.slice(0, maxNameBytes) });
   }
 
   end(): void {
     const { request, response, target } = this.#exchange;
     this.#hasEnded = true;
     const status = response.headersSent ? response.statusCode : 0;
-    if (reading.test(request.method) && response.locals.route !== backup && !turnedAway.includes(status)) return;
+    if (readMethods.test(request.method) && response.locals.route !== backupRoute && !deniedStatuses.includes(status))
+      return;
     const isDryRun = new URLSearchParams(target.query).get("dryRun") === "true";
-    const facts = { status, outcome: outcomeOf(response), ...(isDryRun && { dryRun: true }) };
+    const fields = { status, outcome: outcomeOf(response), ...(isDryRun && { dryRun: true }) };
     const files = this.#files();
-    if (files.length === 0) this.#note(facts);
-    for (const { name } of files) this.#note({ ...facts, name, ...this.#ownChanges.get(name) });
+    if (files.length === 0) this.#append(fields);
+    for (const { name } of files) this.#append({ ...fields, name, ...this.#targetChanges.get(name) });
   }
 
-  #files(): readonly ConcernedFile[] {
+  #files(): readonly AuditedFile[] {
     return this.#exchange.response.locals.files?.() ?? filesInPath(this.#exchange);
   }
 
-  #note(facts: Readonly<Record<string, unknown>>): void {
+  #append(fields: Readonly<Record<string, unknown>>): void {
     const { request, response, target } = this.#exchange;
-    const { requestId, route, asker } = response.locals;
+    const { requestId, route, requester } = response.locals;
     const { method } = request;
-    this.#log.note({ requestId, address: this.#address, ...asker, method, route, path: target.path, ...facts });
+    this.#log.append({ requestId, address: this.#address, ...requester, method, route, path: target.path, ...fields });
   }
 }
 
-function outcomeOf({ headersSent, statusCode, writableEnded }: Reply): Outcome {
+function outcomeOf({ headersSent, statusCode, writableEnded }: ApiResponse): AuditOutcome {
   if (!headersSent || !writableEnded) return "broken-off";
   if (statusCode >= 500) return "failed";
   return statusCode >= 400 ? "refused" : "done";
 }
 
 /** Where the path ends with a file's name. */
-function filesInPath(exchange: Exchange): readonly ConcernedFile[] {
+function filesInPath(exchange: Exchange): readonly AuditedFile[] {
   const { route } = exchange.response.locals;
   if (!route.endsWith("/{name}")) return [];
   try {

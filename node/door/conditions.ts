@@ -18,7 +18,7 @@ export interface Validators {
 }
 
 /** The whole second of a change. S3 tells it, in lists too. */
-export function wholeSecondMs(ms: number): number {
+export function floorToSecondMs(ms: number): number {
   return Math.floor(ms / 1000) * 1000;
 }
 
@@ -27,7 +27,7 @@ export function wholeSecondMs(ms: number): number {
  * same one. No client is sent a date in the future (RFC 9110 §8.8.2.1).
  */
 export function lastModifiedMs(changedMs: number): number {
-  return wholeSecondMs(changedMs) + 1000;
+  return floorToSecondMs(changedMs) + 1000;
 }
 
 export type ReadVerdict = "send" | "not-modified" | "precondition-failed";
@@ -37,14 +37,18 @@ export type ReadVerdict = "send" | "not-modified" | "precondition-failed";
  * @throws {DepositoError} `invalid-header`: a condition is malformed. Only `If-Modified-Since` is ignored then, because
  * the answer has the bytes all the same.
  */
-export function evaluateRead(headers: IncomingHttpHeaders, validators: Validators, nowMs: number): ReadVerdict {
+export function evaluateReadConditions(
+  headers: IncomingHttpHeaders,
+  validators: Validators,
+  nowMs: number,
+): ReadVerdict {
   const ifMatch = parseIfMatch(headers["if-match"]);
   const ifNoneMatch = parseIfNoneMatch(headers["if-none-match"]);
-  const isNamed = (match: Match) => validators.tags.some((tag) => matchesTag(match, tag));
+  const matches = (match: Match) => validators.tags.some((tag) => matchesTag(match, tag));
   if (ifMatch !== undefined) {
-    if (!isNamed(ifMatch)) return "precondition-failed";
+    if (!matches(ifMatch)) return "precondition-failed";
   } else if (isNewer(validators.changedMs, unmodifiedSince(headers, nowMs))) return "precondition-failed";
-  if (ifNoneMatch !== undefined) return isNamed(ifNoneMatch) ? "not-modified" : "send";
+  if (ifNoneMatch !== undefined) return matches(ifNoneMatch) ? "not-modified" : "send";
   const modifiedSince = parseHttpDate(headers["if-modified-since"], nowMs);
   return modifiedSince !== undefined && validators.modifiedMs <= modifiedSince ? "not-modified" : "send";
 }
@@ -59,24 +63,24 @@ function unmodifiedSince(headers: IncomingHttpHeaders, nowMs: number): number | 
 
 /** In the first second after a change readers are told the second that has begun, which must count later, too. */
 function isNewer(changedMs: number, since: number | undefined): boolean {
-  return since !== undefined && wholeSecondMs(changedMs) > since;
+  return since !== undefined && floorToSecondMs(changedMs) > since;
 }
 
 /** The header fields that make a change conditional. */
-export const conditionFields = ["if-match", "if-none-match", "if-unmodified-since"] as const;
+export const conditionHeaders = ["if-match", "if-none-match", "if-unmodified-since"] as const;
 
 /** No file has it, so the log refuses the change. */
-const tagOfNone = '""';
+const unmatchableTag = '""';
 
 /** The file that a request changes. */
-export interface ChangedFile {
+export interface ConditionTarget {
   readonly grant: Grant;
   readonly name: FileName;
   /** The tag that its condition is compared with. */
   readonly tagOf: (record: FileRecord) => string;
   readonly changedMs: (record: FileRecord) => number;
   /** An earlier attempt of the request may have made the newer file itself, which the log knows. */
-  readonly mayBeRepeated: boolean;
+  readonly mayBeRetry: boolean;
 }
 
 /**
@@ -84,21 +88,21 @@ export interface ChangedFile {
  * is compared with the present file, whose tag becomes `If-Match`, so that a newer file that comes in between counts.
  * @throws {DepositoError} `invalid-header`, `precondition-failed`, `no-quorum`
  */
-export async function pinnedByDate(
-  { depot, clock }: Pick<ApiOptions, "depot" | "clock">,
+export async function resolveUnmodifiedSince(
+  { service, clock }: Pick<ApiOptions, "service" | "clock">,
   headers: IncomingHttpHeaders,
-  { grant, name, tagOf, changedMs, mayBeRepeated }: ChangedFile,
+  { grant, name, tagOf, changedMs, mayBeRetry }: ConditionTarget,
 ): Promise<IncomingHttpHeaders> {
   if (headers["if-unmodified-since"] === undefined || headers["if-match"] !== undefined) return headers;
   const since = unmodifiedSince(headers, clock.wallMs());
-  const seen = await depot.record(grant, name).catch((error: unknown) => {
+  const current = await service.record(grant, name).catch((error: unknown) => {
     if (hasCode(error, "file-not-found")) return undefined;
     throw error;
   });
-  if (seen === undefined) return { ...headers, "if-none-match": "*" };
-  const hasChanged = isNewer(changedMs(seen), since);
-  if (hasChanged && !mayBeRepeated) throw new DepositoError("precondition-failed", "the file was changed since then");
-  return { ...headers, "if-match": hasChanged ? tagOfNone : tagOf(seen) };
+  if (current === undefined) return { ...headers, "if-none-match": "*" };
+  const hasChanged = isNewer(changedMs(current), since);
+  if (hasChanged && !mayBeRetry) throw new DepositoError("precondition-failed", "the file was changed since then");
+  return { ...headers, "if-match": hasChanged ? unmatchableTag : tagOf(current) };
 }
 
 /** Whether a `Range` may be served: without `If-Range`, or when it is the strong tag; a date is a weak one (RFC 9110 §8.8.2.2). */

@@ -4,26 +4,26 @@ import type { NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
 import type { Metrics } from "../base/metrics.ts";
 import type { Limits } from "../base/settings.ts";
-import { SharedPlaces } from "../base/shared-places.ts";
+import { FairSharePool } from "../base/shared-places.ts";
 import type { Address } from "../catalog/types.ts";
 import type { Replication } from "../consensus/types.ts";
-import type { DoorTally } from "../depot/door-tally.ts";
-import type { NodeDoor } from "../depot/node-doors.ts";
-import type { SealedPlaces } from "../depot/sealed-places.ts";
+import type { RequestLatencies } from "../depot/door-tally.ts";
+import type { NodeEndpoint } from "../depot/node-doors.ts";
+import type { SealedCursors } from "../depot/sealed-places.ts";
 import type { TrafficHistory } from "../depot/traffic-history.ts";
-import type { Depot } from "../depot/types.ts";
-import { mostOpenFiles } from "../storage/system/open-files.ts";
-import { heldBytes } from "../upkeep/client-traffic.ts";
+import type { Service } from "../depot/types.ts";
+import { maxOpenFiles } from "../storage/system/open-files.ts";
+import { bufferMemoryBytes } from "../upkeep/client-traffic.ts";
 import type { AuditLog } from "./audit-log.ts";
-import { DoorPace } from "./door-pace.ts";
+import { EventLoopThrottle } from "./door-pace.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
-import { WaitingLine } from "./waiting-line.ts";
+import { RequestQueue } from "./waiting-line.ts";
 
 /** The dependencies of the API. */
 export interface ApiOptions {
-  readonly depot: Depot;
+  readonly service: Service;
   readonly replication: Pick<Replication, "readiness" | "raft">;
-  readonly tally: Pick<DoorTally, "deposited" | "retrieved">;
+  readonly tally: Pick<RequestLatencies, "recordDeposit" | "recordRetrieval">;
   readonly traffic: Pick<TrafficHistory, "after">;
   /**
    * The group's metadata as a backup (`node/backup/format.ts`), with everything that was acknowledged before.
@@ -34,19 +34,19 @@ export interface ApiOptions {
   readonly self: NodeId;
   readonly metrics: Metrics;
   /** Where clients reach each member of the group; left out: only this node is known. */
-  readonly doors?: (() => readonly NodeDoor[]) | undefined;
+  readonly endpoints?: (() => readonly NodeEndpoint[]) | undefined;
   /** The address of this node's S3 door; left out if it has none. */
   readonly s3?: Address | undefined;
   /** What the doors prove their name with; left out: they speak HTTP without TLS. */
-  readonly certificate?: DoorCertificate | undefined;
+  readonly certificate?: ServerCertificate | undefined;
   /** Metrics that are shared with another door. */
-  readonly requests?: HttpMetrics | undefined;
+  readonly httpMetrics?: HttpMetrics | undefined;
   /** Where changes and refusals are noted; left out: nowhere. */
   readonly audit?: AuditLog | undefined;
   /** Left out: only this node opens the places that it has sealed. */
-  readonly places?: SealedPlaces | undefined;
+  readonly cursors?: SealedCursors | undefined;
   /** Left out: there is no other door. */
-  readonly shares?: DoorShares | undefined;
+  readonly admission?: AdmissionControl | undefined;
   readonly logger: Logger;
   readonly clock: Clock;
   /** The process must end: a broken invariant, or a write or sync that failed. The request is answered already. */
@@ -54,40 +54,40 @@ export interface ApiOptions {
   readonly limits: ApiLimits;
 }
 
-export interface DoorCertificate {
+export interface ServerCertificate {
   /** Gives the server the present certificate, and each later one. */
-  serve<S extends TlsServer>(server: S): S;
+  attach<S extends TlsServer>(server: S): S;
 }
 
 /** Limits that the doors of a node share, because they share its memory and its event loop. */
-export interface DoorShares {
+export interface AdmissionControl {
   /** Places for requests under way: each takes one for its address, and one for its client. */
-  readonly addresses: SharedPlaces;
-  readonly clients: SharedPlaces;
+  readonly addresses: FairSharePool;
+  readonly clients: FairSharePool;
   /** Lets requests begin, and long ones continue, in turns, so that short ones need not wait behind long ones. */
-  readonly beginnings: DoorPace;
-  readonly transfers: DoorPace;
+  readonly requestStarts: EventLoopThrottle;
+  readonly transfers: EventLoopThrottle;
   /** Lets the requests that have passed a read barrier together, maybe hundreds, continue in turns. */
-  readonly authenticated: DoorPace;
+  readonly authenticated: EventLoopThrottle;
   /** The line for requests that take much memory, some of them for as long as their clients like. */
-  readonly long: WaitingLine;
+  readonly largeRequests: RequestQueue;
 }
 
 /** So many requests continue in one turn of the event loop, and share its work. */
-const authenticatedPerTurn = 64;
+const authenticatedPerTick = 64;
 
-/** `held`: the memory budget for long requests, shared with others. */
-export function newDoorShares(
-  { limits, clock }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsUnderWay"> },
-  held = new SharedPlaces(heldBytes),
-): DoorShares {
+/** `memoryBudget`: the memory budget for long requests, shared with others. */
+export function createAdmissionControl(
+  { limits, clock }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight"> },
+  memoryBudget = new FairSharePool(bufferMemoryBytes),
+): AdmissionControl {
   return {
-    addresses: new SharedPlaces(limits.requestsUnderWay),
-    clients: new SharedPlaces(limits.requestsUnderWay),
-    beginnings: new DoorPace(clock),
-    transfers: new DoorPace(clock),
-    authenticated: new DoorPace(clock, authenticatedPerTurn),
-    long: new WaitingLine({ atOnce: held, waiting: limits.requestsUnderWay }),
+    addresses: new FairSharePool(limits.requestsInFlight),
+    clients: new FairSharePool(limits.requestsInFlight),
+    requestStarts: new EventLoopThrottle(clock),
+    transfers: new EventLoopThrottle(clock),
+    authenticated: new EventLoopThrottle(clock, authenticatedPerTick),
+    largeRequests: new RequestQueue({ concurrency: memoryBudget, maxQueued: limits.requestsInFlight }),
   };
 }
 
@@ -113,7 +113,7 @@ export interface ApiLimits {
   /** Open connections, with or without a request; one address may have half of them. */
   readonly connections: number;
   /** One address, and one client, may have half of them. */
-  readonly requestsUnderWay: number;
+  readonly requestsInFlight: number;
   /** Of clients; one client may have half of them. */
   readonly eventStreams: number;
   /** The connection is reset when a client reads nothing of its reply for so long. */
@@ -128,8 +128,8 @@ export const defaultApiLimits: ApiLimits = {
   // Many people may share an address, and a page may have a hundred pictures.
   publicReadsPerMinute: 12_000,
   // Leaves file descriptors to the databases: if they cannot open a file, the node ends.
-  connections: Math.min(8192, Math.floor(mostOpenFiles() / 3)),
-  requestsUnderWay: 2000,
+  connections: Math.min(8192, Math.floor(maxOpenFiles() / 3)),
+  requestsInFlight: 2000,
   eventStreams: 256,
   // A program may do long work with what it has read: a database that is restored from a stream builds its indexes.
   downloadIdleMs: 600_000,

@@ -2,9 +2,9 @@ import type { Server } from "node:http";
 import type { Clock } from "../base/clock.ts";
 
 /** Pieces of some milliseconds at most. */
-const usualPerTurn = 16;
+const defaultPerTick = 16;
 /** As many as there are places for requests. */
-const mostRests = 2048;
+const maxSkippedTicks = 2048;
 
 /**
  * Limits the work of each turn of the event loop. A server accepts one connection in each turn: if each turn did all
@@ -14,45 +14,45 @@ const mostRests = 2048;
  *   run ──few want it──► at once
  *    └────► waits ──► so many in each turn, first come, first served
  */
-export class DoorPace {
-  readonly #clock: Pick<Clock, "soon">;
-  readonly #perTurn: number;
-  readonly #waiting: (() => void)[] = [];
-  #begun = 0;
-  #hasTurnDue = false;
+export class EventLoopThrottle {
+  readonly #clock: Pick<Clock, "defer">;
+  readonly #perTick: number;
+  readonly #queue: (() => void)[] = [];
+  #startedThisTick = 0;
+  #isTickScheduled = false;
   /** Whether a connection came since the last turn, so that more may wait at the port. */
-  #hasCome = false;
-  #areComing = false;
+  #hasNewConnection = false;
+  #isAccepting = false;
   /** Turns without work that are still to be made up for; while `#mustCatchUp`, there are no new ones. */
-  #rests = 0;
+  #skippedTicks = 0;
   #mustCatchUp = false;
 
-  constructor(clock: Pick<Clock, "soon">, perTurn = usualPerTurn) {
+  constructor(clock: Pick<Clock, "defer">, perTick = defaultPerTick) {
     this.#clock = clock;
-    this.#perTurn = perTurn;
+    this.#perTick = perTick;
   }
 
   watch(server: Server): void {
     server.on("connection", () => {
-      this.#hasCome = true;
-      this.#areComing = true;
-      this.#turnLater();
+      this.#hasNewConnection = true;
+      this.#isAccepting = true;
+      this.#scheduleTick();
     });
   }
 
   /** Whether the next piece will have to wait. */
   get isBusy(): boolean {
-    return this.#isResting || this.#begun >= this.#perTurn || this.#waiting.length > 0;
+    return this.#isSkippingTick || this.#startedThisTick >= this.#perTick || this.#queue.length > 0;
   }
 
   /** Does a piece, at once or in its turn. */
-  run(piece: () => void): void {
+  run(task: () => void): void {
     if (this.isBusy) {
-      this.#turnLater();
-      this.#waiting.push(piece);
+      this.#scheduleTick();
+      this.#queue.push(task);
     } else {
-      this.note();
-      piece();
+      this.countTask();
+      task();
     }
   }
 
@@ -62,36 +62,36 @@ export class DoorPace {
   }
 
   /** Counts a piece of work that was done without waiting for its turn. */
-  note(): void {
-    this.#turnLater();
-    this.#begun += 1;
+  countTask(): void {
+    this.#scheduleTick();
+    this.#startedThisTick += 1;
   }
 
-  get #isResting(): boolean {
-    return this.#areComing && !this.#mustCatchUp;
+  get #isSkippingTick(): boolean {
+    return this.#isAccepting && !this.#mustCatchUp;
   }
 
-  #turnLater(): void {
-    if (this.#hasTurnDue) return;
-    this.#hasTurnDue = true;
-    this.#clock.soon(this.#turn);
+  #scheduleTick(): void {
+    if (this.#isTickScheduled) return;
+    this.#isTickScheduled = true;
+    this.#clock.defer(this.#tick);
   }
 
-  readonly #turn = (): void => {
-    this.#hasTurnDue = false;
-    this.#areComing = this.#hasCome;
-    this.#hasCome = false;
-    this.#countRests();
-    const due = this.#isResting ? [] : this.#waiting.splice(0, this.#perTurn);
-    this.#begun = due.length;
-    if (this.#areComing || due.length > 0 || this.#waiting.length > 0) this.#turnLater();
-    for (const piece of due) piece();
+  readonly #tick = (): void => {
+    this.#isTickScheduled = false;
+    this.#isAccepting = this.#hasNewConnection;
+    this.#hasNewConnection = false;
+    this.#countSkippedTicks();
+    const due = this.#isSkippingTick ? [] : this.#queue.splice(0, this.#perTick);
+    this.#startedThisTick = due.length;
+    if (this.#isAccepting || due.length > 0 || this.#queue.length > 0) this.#scheduleTick();
+    for (const task of due) task();
   };
 
-  #countRests(): void {
-    if (!this.#areComing && this.#waiting.length === 0) this.#rests = 0;
-    else this.#rests = Math.max(0, this.#rests + (this.#isResting ? 1 : -1));
-    if (this.#rests === 0) this.#mustCatchUp = false;
-    if (this.#rests === mostRests) this.#mustCatchUp = true;
+  #countSkippedTicks(): void {
+    if (!this.#isAccepting && this.#queue.length === 0) this.#skippedTicks = 0;
+    else this.#skippedTicks = Math.max(0, this.#skippedTicks + (this.#isSkippingTick ? 1 : -1));
+    if (this.#skippedTicks === 0) this.#mustCatchUp = false;
+    if (this.#skippedTicks === maxSkippedTicks) this.#mustCatchUp = true;
   }
 }

@@ -3,11 +3,11 @@ import type { Clock } from "../base/clock.ts";
 import type { ClientId } from "../base/ids.ts";
 import { type FileName, parseFileName } from "../catalog/names.ts";
 import type { ChangeListener } from "../depot/applied-changes.ts";
-import type { DoorPace } from "./door-pace.ts";
+import type { EventLoopThrottle } from "./door-pace.ts";
 import { percentDecode, type RequestTarget } from "./target.ts";
 
 /** Whether the credentials of a long request are still valid (`client-access.ts`). */
-export interface Access {
+export interface CredentialGuard {
   /** Whether `confirm` has nothing to wait for. */
   isFresh(): boolean;
   /** Aborts the request as soon as this node knows that its credentials are not valid any more; the result ends that. */
@@ -20,49 +20,49 @@ export interface Access {
 }
 
 /** Who asked, once the credentials said so. */
-export type Asker = { readonly client: ClientId; readonly key?: string } | { readonly operator: true };
+export type Requester = { readonly client: ClientId; readonly key?: string } | { readonly operator: true };
 
 /** `broken-off`: there was no whole answer, and a change may have been made. */
-export type Outcome = "done" | "refused" | "failed" | "broken-off";
+export type AuditOutcome = "done" | "refused" | "failed" | "broken-off";
 
 /** A file that a request is about. */
-export interface ConcernedFile {
+export interface AuditedFile {
   readonly name: string;
 }
 
 /** What a request reports to the audit log (`audited.ts`). */
 export interface Audit {
   readonly onChange: ChangeListener;
-  notChanged(name: string, outcome?: "refused" | "failed"): void;
+  logUnchanged(name: string, outcome?: "refused" | "failed"): void;
 }
 
 /** What belongs to a reply, in Express's `locals`. */
-export interface ReplyLocals {
+export interface ResponseLocals {
   readonly requestId: string;
   /** The path of the matched route, so that a metric has one label per route and not one per file. */
   route: string;
   /** Set once a client is authenticated. */
-  access: Access | undefined;
+  access: CredentialGuard | undefined;
   /** The value of `Vary`, as `varyBy` has gathered it. */
   vary?: string;
   /** For the audit log: set as soon as it is known, also of a request that is refused afterwards. */
-  asker?: Asker;
+  requester?: Requester;
   /** For the audit log, where the path does not end with the file's name. */
-  files?: () => readonly ConcernedFile[];
+  files?: () => readonly AuditedFile[];
   /** Left out where the node keeps no audit log. */
   audit?: Audit;
 }
 
-export type Reply = Response<unknown, ReplyLocals>;
+export type ApiResponse = Response<unknown, ResponseLocals>;
 
 /** One request and its reply, as a route handles them. */
 export interface Exchange {
   readonly request: Request;
-  readonly response: Reply;
+  readonly response: ApiResponse;
   readonly target: RequestTarget;
   readonly clock: Clock;
   /** For long work, which must leave time to other requests. */
-  readonly pace: DoorPace;
+  readonly throttle: EventLoopThrottle;
 }
 
 /**

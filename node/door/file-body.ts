@@ -1,6 +1,6 @@
 import type { ApiOptions } from "./context.ts";
 import type { Exchange } from "./exchange.ts";
-import { statedDigests } from "./headers/repr-digest.ts";
+import { declaredDigests } from "./headers/repr-digest.ts";
 import { UploadBody } from "./upload-body.ts";
 
 /**
@@ -9,15 +9,15 @@ import { UploadBody } from "./upload-body.ts";
  */
 export function fileBody(
   { config: { limits }, clock }: ApiOptions,
-  { request, response, pace }: Exchange,
-  digests = statedDigests(request.headers),
+  { request, response, throttle }: Exchange,
+  digests = declaredDigests(request.headers),
 ): UploadBody {
   return new UploadBody({
     request,
     response,
     idleMs: limits.uploadIdleMs,
     clock,
-    pace,
+    throttle,
     digests,
     access: response.locals.access,
   });

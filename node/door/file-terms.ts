@@ -1,25 +1,25 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
-import { type TermName, termFields, termNames } from "../../client/file-terms.ts";
-import { type FileRecordJson, type FileTermsJson, fileTerms } from "../../client/wire.ts";
+import { type MetadataField, metadataFields, metadataHeaderNames } from "../../client/file-terms.ts";
+import { type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../client/wire.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type FileAttributes, recordAttributes } from "../catalog/attributes.ts";
-import type { FileTerms } from "../catalog/file-terms.ts";
+import type { FileMetadata } from "../catalog/file-terms.ts";
 import type { FileRecord } from "../catalog/types.ts";
 
 // What a client says of a file, as all doors read and answer it: its count, its type, and the attributes that are in its record.
 
-type RecordAttribute = Exclude<TermName, "replicas" | "contentType">;
+type RecordAttribute = Exclude<MetadataField, "replicas" | "contentType">;
 
 /** Out of JSON. */
-export function termsIn({ replicas, contentType, ...further }: FileTermsJson): FileTerms {
-  const attributes: Pick<FileAttributes, RecordAttribute> = further;
+export function metadataFromJson({ replicas, contentType, ...rest }: FileMetadataJson): FileMetadata {
+  const attributes: Pick<FileAttributes, RecordAttribute> = rest;
   return { replicas, contentType, ...(Object.keys(attributes).length === 0 ? {} : { attributes }) };
 }
 
 /** The same for JSON. */
-export function termsJson(record: FileRecord): Pick<FileRecordJson, TermName> {
+export function metadataJson(record: FileRecord): Pick<FileRecordJson, MetadataField> {
   const { contentType, replicas } = record;
   return { contentType, replicas, ...attributesJson(record) };
 }
@@ -33,73 +33,75 @@ export function attributesJson({
 }
 
 /**
- * Out of texts, one for each. `called` is how a refusal names it.
+ * Out of texts, one for each. `labelOf` is how a refusal names it.
  * @throws {DepositoError} `invalid-header`
  */
-export function termsInTexts(
-  textOf: (name: TermName) => string | undefined,
-  called: (name: TermName) => string,
-): FileTerms {
-  const given = termNames.flatMap((name) => {
+export function metadataFromStrings(
+  textOf: (name: MetadataField) => string | undefined,
+  labelOf: (name: MetadataField) => string,
+): FileMetadata {
+  const given = metadataFields.flatMap((name) => {
     const text = textOf(name);
     if (text === undefined) return [];
-    const schema = fileTerms[name];
+    const schema = fileMetadata[name];
     const isNumber = schema.type === "number" && /^-?\d{1,15}$/.test(text);
     const { data, error } = schema.safeParse(isNumber ? Number(text) : text);
-    if (error !== undefined) throw new DepositoError("invalid-header", `${called(name)} ${error.issues[0]?.message}`);
+    if (error !== undefined) throw new DepositoError("invalid-header", `${labelOf(name)} ${error.issues[0]?.message}`);
     return [[name, data] as const];
   });
-  return termsIn(Object.fromEntries(given));
+  return metadataFromJson(Object.fromEntries(given));
 }
 
 /** All but `Content-Type`, whose absence each protocol takes in its own way. */
-const ownFields = termNames.flatMap((name) => (name === "contentType" ? [] : [[name, termFields[name]] as const]));
-
-/** By the names of the fields in lower case. */
-export const namesByField: Readonly<Record<string, TermName>> = Object.fromEntries(
-  ownFields.map(([name, field]) => [field.toLowerCase(), name]),
+const metadataHeaders = metadataFields.flatMap((name) =>
+  name === "contentType" ? [] : [[name, metadataHeaderNames[name]] as const],
 );
 
-export function isTermField(name: string): boolean {
-  return Object.hasOwn(namesByField, name);
+/** By the names of the fields in lower case. */
+export const metadataNameByHeader: Readonly<Record<string, MetadataField>> = Object.fromEntries(
+  metadataHeaders.map(([name, field]) => [field.toLowerCase(), name]),
+);
+
+export function isMetadataHeader(name: string): boolean {
+  return Object.hasOwn(metadataNameByHeader, name);
 }
 
 /** For the OpenAPI document. */
-export const termFieldsDescribed: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
-  ownFields.map(([name, field]) => [
+export const metadataHeaderSchemas: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
+  metadataHeaders.map(([name, field]) => [
     field,
     z
       .string()
       .optional()
-      .meta({ ...fileTerms[name].meta(), id: undefined }),
+      .meta({ ...fileMetadata[name].meta(), id: undefined }),
   ]),
 );
 
 /** Out of header fields in UTF-8. @throws {DepositoError} `invalid-header` */
-export function termsInFields(headers: IncomingHttpHeaders, contentType?: string): FileTerms {
-  const textOf = (name: TermName) => {
+export function metadataFromHeaders(headers: IncomingHttpHeaders, contentType?: string): FileMetadata {
+  const textOf = (name: MetadataField) => {
     if (name === "contentType") return contentType;
-    const field = headers[termFields[name].toLowerCase()];
-    return field === undefined ? undefined : unicodeOf(String(field));
+    const field = headers[metadataHeaderNames[name].toLowerCase()];
+    return field === undefined ? undefined : decodeHeaderValue(String(field));
   };
-  return termsInTexts(textOf, (name) => termFields[name]);
+  return metadataFromStrings(textOf, (name) => metadataHeaderNames[name]);
 }
 
 /** As header fields of an answer. */
-export function termsFields(record: FileRecord): Record<string, string | number> {
-  const told = Object.entries(termsJson(record)) as [TermName, string | number][];
+export function metadataHeadersOf(record: FileRecord): Record<string, string | number> {
+  const entries = Object.entries(metadataJson(record)) as [MetadataField, string | number][];
   // A type is kept as the bytes of its field already.
-  const fieldOf = (name: TermName, value: string | number) =>
-    typeof value === "string" && name !== "contentType" ? bytesOf(value) : value;
-  return Object.fromEntries(told.map(([name, value]) => [termFields[name], fieldOf(name, value)]));
+  const headerValueOf = (name: MetadataField, value: string | number) =>
+    typeof value === "string" && name !== "contentType" ? encodeHeaderValue(value) : value;
+  return Object.fromEntries(entries.map(([name, value]) => [metadataHeaderNames[name], headerValueOf(name, value)]));
 }
 
-function bytesOf(text: string): string {
+function encodeHeaderValue(text: string): string {
   return Buffer.from(text).toString("latin1");
 }
 
 /** Each byte of a header field comes as a character. */
-export function unicodeOf(field: string): string {
+export function decodeHeaderValue(field: string): string {
   const bytes = Buffer.from(field, "latin1");
   return isUtf8(bytes) ? bytes.toString() : field;
 }

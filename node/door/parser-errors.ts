@@ -4,35 +4,35 @@ import type { ProblemCode } from "../base/errors.ts";
 import { newRequestId } from "./request-id.ts";
 
 /** The answer to a request that could not be parsed. */
-export interface Refusal {
+export interface RawErrorResponse {
   readonly status: number;
   readonly mediaType: string;
   readonly body: string;
 }
-export type DescribeRefusal = (code: ProblemCode, detail: string, requestId: string) => Refusal;
+export type FormatRawError = (code: ProblemCode, detail: string, requestId: string) => RawErrorResponse;
 
 /**
  * Answers requests that the HTTP parser refuses. They have no request object, so the answer is written to the bare
  * socket, after the answers to earlier requests on it.
  */
-export function answerParserErrors(server: Server, describe: DescribeRefusal): void {
-  const underWay = new WeakMap<Duplex, { request: IncomingMessage; response: ServerResponse }>();
+export function handleParserErrors(server: Server, formatError: FormatRawError): void {
+  const inFlight = new WeakMap<Duplex, { request: IncomingMessage; response: ServerResponse }>();
   const refused = new WeakSet<Duplex>();
   const track = (request: IncomingMessage, response: ServerResponse): void => {
-    underWay.set(request.socket, { request, response });
+    inFlight.set(request.socket, { request, response });
   };
   server.prependListener("request", track).prependListener("checkContinue", track);
 
   server.on("clientError", (error: ParserError, socket) => {
-    const code = refusalOf(error.code);
-    const current = underWay.get(socket);
-    const isAnswered = current === undefined || current.response.writableFinished;
-    if (code === undefined || (refused.has(socket) && isAnswered)) return void socket.destroy();
+    const code = problemCodeOf(error.code);
+    const current = inFlight.get(socket);
+    const hasResponded = current === undefined || current.response.writableFinished;
+    if (code === undefined || (refused.has(socket) && hasResponded)) return void socket.destroy();
     // Further packets cause further errors, which must not cut off the answer.
     if (refused.has(socket)) return;
     refused.add(socket);
-    const refuse = (): void => endWith(socket, describe, code, detailOf(code, error));
-    if (isAnswered) return refuse();
+    const refuse = (): void => endWithError(socket, formatError, code, detailOf(code, error));
+    if (hasResponded) return refuse();
     if (current.request.complete) return void current.response.once("finish", refuse);
     // The body of the present request is malformed: refuse it, unless its answer has begun or waits behind an earlier one.
     if (current.response.headersSent || current.response.socket === null) socket.destroy();
@@ -45,7 +45,7 @@ interface ParserError extends NodeJS.ErrnoException {
   readonly reason?: unknown;
 }
 
-function refusalOf(code: string | undefined): ProblemCode | undefined {
+function problemCodeOf(code: string | undefined): ProblemCode | undefined {
   if (code === "HPE_HEADER_OVERFLOW") return "headers-too-large";
   if (code === "ERR_HTTP_REQUEST_TIMEOUT") return "upload-timeout";
   return code?.startsWith("HPE_") === true ? "invalid-request" : undefined;
@@ -60,15 +60,15 @@ function detailOf(code: ProblemCode, error: ParserError): string {
 }
 
 /** Writes a refusal to a bare socket, and ends it. */
-export function endWith(socket: Duplex, describe: DescribeRefusal, code: ProblemCode, detail: string): void {
+export function endWithError(socket: Duplex, formatError: FormatRawError, code: ProblemCode, detail: string): void {
   if (!socket.writable) return void socket.destroy();
   socket.on("error", () => socket.destroy());
   const requestId = newRequestId();
-  socket.end(rawReply(describe(code, detail, requestId), requestId), () => socket.destroy());
+  socket.end(serializeResponse(formatError(code, detail, requestId), requestId), () => socket.destroy());
 }
 
 /** A whole HTTP/1.1 reply, which ends the connection. */
-function rawReply({ status, mediaType, body }: Refusal, requestId: string): string {
+function serializeResponse({ status, mediaType, body }: RawErrorResponse, requestId: string): string {
   return [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
     "Connection: close",

@@ -2,7 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeader, OutgoingHttpHeaders, ServerRe
 import { constants } from "node:zlib";
 import compression from "compression";
 import type { Clock } from "../base/clock.ts";
-import type { Exchange, Reply } from "./exchange.ts";
+import type { ApiResponse, Exchange } from "./exchange.ts";
 
 /** The content of a reply. */
 export interface Payload {
@@ -15,15 +15,15 @@ export interface Payload {
 export type HeaderList = readonly OutgoingHttpHeader[];
 
 /** Writes the head of every reply, with what all have. Fields that are set before would each cost `node:http` several steps. */
-export function beginReply(response: Reply, status: number, headers: OutgoingHttpHeaders | HeaderList): void {
+export function startResponse(response: ApiResponse, status: number, headers: OutgoingHttpHeaders | HeaderList): void {
   const { requestId, vary } = response.locals;
   if (isList(headers))
     response.writeHead(status, [...headers, ...(vary === undefined ? [] : ["Vary", vary]), "X-Request-Id", requestId]);
   else response.writeHead(status, { ...headers, ...(vary !== undefined && { Vary: vary }), "X-Request-Id": requestId });
 }
 
-/** Tells caches that the reply depends on this field of the request. The only way to `Vary`: `beginReply` replaces one that was set. */
-export function varyBy({ locals }: Reply, field: string): void {
+/** Tells caches that the reply depends on this field of the request. The only way to `Vary`: `startResponse` replaces one that was set. */
+export function varyBy({ locals }: ApiResponse, field: string): void {
   if (locals.vary === undefined) locals.vary = field;
   else if (!locals.vary.split(", ").includes(field)) locals.vary += `, ${field}`;
 }
@@ -51,12 +51,12 @@ const compress = compression({
 });
 
 /** Like `send`, for pages and documents that can grow long: compressed for clients that accept it. */
-export function sendLong(exchange: Exchange, payload: Payload): void {
+export function sendCompressed(exchange: Exchange, payload: Payload): void {
   compress(exchange.request, exchange.response, () => send(exchange, payload));
 }
 
 /** Like `sendJson`, for documents that can grow long: compressed for clients that accept it. Never for secrets (BREACH). */
-export function sendLongJson(exchange: Exchange, value: unknown, headers: OutgoingHttpHeaders = {}): void {
+export function sendCompressedJson(exchange: Exchange, value: unknown, headers: OutgoingHttpHeaders = {}): void {
   compress(exchange.request, exchange.response, () => sendJson(exchange, 200, value, headers));
 }
 
@@ -68,31 +68,31 @@ export function sendEmpty(exchange: Exchange, status: number, headers: OutgoingH
 /** How long an unread request body is still read after the answer, so that the client can receive that. */
 const maxDrainMs = 2000;
 /** A client that reads nothing of its reply for so long is disconnected. */
-const replyIdleMs = 60_000;
+const responseIdleMs = 60_000;
 
 /** Where a reply goes. */
-type ReplyTarget = { readonly request: IncomingMessage; readonly response: Reply; readonly clock: Clock };
+type ResponseTarget = { readonly request: IncomingMessage; readonly response: ApiResponse; readonly clock: Clock };
 
 /**
  * Sends a complete reply. When the request's body has not arrived in full, the connection ends afterwards: the reply is
  * written at once, and the body is read and dropped for a while before the socket closes, because closing on unread
  * bytes resets the connection and the client may lose the answer (RFC 9112 §9.6).
  */
-export function send(target: ReplyTarget, payload: Payload): void {
-  if (!awaitsBody(target.request)) return endWith(target, payload);
+export function send(target: ResponseTarget, payload: Payload): void {
+  if (!hasPendingBody(target.request)) return endWith(target, payload);
   // A body in the same packet as its header fields is parsed after this turn, and then the connection can be kept.
   setImmediate(() => {
-    if (awaitsBody(target.request)) endAfterDrain(target, payload);
+    if (hasPendingBody(target.request)) endAfterDrain(target, payload);
     else endWith(target, payload);
   });
 }
 
-function endWith({ response }: ReplyTarget, { status, headers, body }: Payload): void {
-  beginReply(response, status, { ...usualHeaders(status), ...headers, ...lengthOf(body) });
+function endWith({ response }: ResponseTarget, { status, headers, body }: Payload): void {
+  startResponse(response, status, { ...defaultHeaders(status), ...headers, ...lengthOf(body) });
   response.end(body);
   // A compressed body ends later.
   if (!response.writableEnded || response.writableLength > 0)
-    response.prependOnceListener("finish", disconnectIdle(response, replyIdleMs));
+    response.prependOnceListener("finish", disconnectIdle(response, responseIdleMs));
 }
 
 /**
@@ -105,27 +105,27 @@ export function disconnectIdle({ socket }: ServerResponse, idleMs: number): () =
   return () => void socket?.setTimeout(0);
 }
 
-function endAfterDrain(target: ReplyTarget, { status, headers, body }: Payload): void {
+function endAfterDrain(target: ResponseTarget, { status, headers, body }: Payload): void {
   const { response } = target;
-  beginReply(response, status, { ...usualHeaders(status), ...headers, ...lengthOf(body), Connection: "close" });
+  startResponse(response, status, { ...defaultHeaders(status), ...headers, ...lengthOf(body), Connection: "close" });
   if (body === undefined) response.flushHeaders();
   else response.write(body);
   drain(target, () => response.end());
 }
 
 /** Ends a reply that has begun, with its last bytes; the same goes for a body that has not arrived in full. */
-export function endBegun(target: ReplyTarget, last: Uint8Array): void {
+export function endStartedResponse(target: ResponseTarget, last: Uint8Array): void {
   const { request, response } = target;
-  if (!awaitsBody(request)) return void response.end(last);
+  if (!hasPendingBody(request)) return void response.end(last);
   response.write(last);
   drain(target, () => response.end(() => request.destroy()));
 }
 
-function drain({ request, clock }: ReplyTarget, then: () => void): void {
+function drain({ request, clock }: ResponseTarget, onDrained: () => void): void {
   const end = (): void => {
     cancel();
     request.off("end", end).off("close", end);
-    then();
+    onDrained();
   };
   const cancel = clock.after(maxDrainMs, end);
   request.on("end", end).on("close", end).resume();
@@ -135,13 +135,13 @@ function lengthOf(body: Payload["body"]): OutgoingHttpHeaders {
   return body === undefined ? {} : { "Content-Length": Buffer.byteLength(body) };
 }
 
-function awaitsBody(request: IncomingMessage): boolean {
+function hasPendingBody(request: IncomingMessage): boolean {
   if (request.complete || request.destroyed) return false;
   return request.headers["transfer-encoding"] !== undefined || Number(request.headers["content-length"] ?? 0) > 0;
 }
 
 /** A 304 has no such fields, because a cache would replace those of the stored answer by them (RFC 9111 §3.2). */
-function usualHeaders(status: number): OutgoingHttpHeaders {
+function defaultHeaders(status: number): OutgoingHttpHeaders {
   return status === 304 ? {} : securityHeaders;
 }
 

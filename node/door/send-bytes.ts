@@ -6,7 +6,7 @@ import type { Retrieval } from "../depot/types.ts";
 import type { ApiOptions } from "./context.ts";
 import type { Exchange } from "./exchange.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
-import { beginReply, disconnectIdle, type HeaderList } from "./reply.ts";
+import { disconnectIdle, type HeaderList, startResponse } from "./reply.ts";
 
 export interface SendBytesOptions {
   readonly exchange: Exchange;
@@ -32,37 +32,37 @@ export interface SendBytesOptions {
 export async function sendBytes(options: SendBytesOptions): Promise<void> {
   const { exchange, retrieval, start, end, metrics } = options;
   const { response } = exchange;
-  const atHand = start === end ? nothing : retrieval.atHand({ start, end });
-  if (atHand !== undefined) return sendAtHand(options, atHand);
-  const endWatch = response.locals.access?.watch();
-  const gone = new AbortController();
+  const cached = start === end ? emptyBytes : retrieval.readCached({ start, end });
+  if (cached !== undefined) return sendCached(options, cached);
+  const stopWatch = response.locals.access?.watch();
+  const disconnect = new AbortController();
   let sent = 0;
   let complete = false;
   response.once("close", () => {
-    if (!complete) gone.abort();
+    if (!complete) disconnect.abort();
   });
   try {
-    for await (const chunk of retrieval.read({ start, end }, gone.signal)) {
+    for await (const chunk of retrieval.read({ start, end }, disconnect.signal)) {
       // A short transfer need not wait behind many long ones.
-      if (sent > 0) await exchange.pace.next();
+      if (sent > 0) await exchange.throttle.next();
       if (response.destroyed) return;
       sent += chunk.byteLength;
       invariant(sent <= end - start, () => `a replica handed out ${sent} bytes of ${end - start}`);
-      if (!response.headersSent) begin(options);
+      if (!response.headersSent) sendHeaders(options);
       // The next chunk may use the same buffer, so this one must have left.
-      if (sent < end - start) await written(options, chunk, gone.signal);
+      if (sent < end - start) await writeChunk(options, chunk, disconnect.signal);
       else {
         response.end(chunk);
-        if (response.writableLength > 0) await taken(options, "finish", gone.signal);
+        if (response.writableLength > 0) await waitForClient(options, "finish", disconnect.signal);
       }
     }
     complete = sent === end - start;
-    invariant(complete || gone.signal.aborted, () => `a replica ended after ${sent} bytes of ${end - start}`);
+    invariant(complete || disconnect.signal.aborted, () => `a replica ended after ${sent} bytes of ${end - start}`);
   } catch (error) {
-    if (!gone.signal.aborted) throw error;
+    if (!disconnect.signal.aborted) throw error;
   } finally {
-    endWatch?.();
-    metrics.fileBytes("out", sent);
+    stopWatch?.();
+    metrics.countFileBytes("out", sent);
   }
 }
 
@@ -70,60 +70,69 @@ export async function sendBytes(options: SendBytesOptions): Promise<void> {
  * nginx stores up to 1 GiB of an answer for a slow client, and then reads nothing until all of that has left, which takes longer than a pause may
  * last here. A longer answer it passes on as it comes.
  */
-const mostStoredBytes = 2 ** 30;
+const maxProxyBufferBytes = 2 ** 30;
 
-function begin({ exchange: { response }, start, end, status, headers, onFirstBytes }: SendBytesOptions): void {
-  beginReply(response, status, end - start > mostStoredBytes ? [...headers, "X-Accel-Buffering", "no"] : headers);
+function sendHeaders({ exchange: { response }, start, end, status, headers, onFirstBytes }: SendBytesOptions): void {
+  startResponse(
+    response,
+    status,
+    end - start > maxProxyBufferBytes ? [...headers, "X-Accel-Buffering", "no"] : headers,
+  );
   onFirstBytes();
 }
 
 /** Sends bytes that are in memory; disconnects a client that reads nothing for long. */
-function sendAtHand(options: SendBytesOptions, bytes: Uint8Array): void {
+function sendCached(options: SendBytesOptions, bytes: Uint8Array): void {
   const { exchange, idleMs, metrics } = options;
   const { response } = exchange;
-  begin(options);
+  sendHeaders(options);
   response.end(bytes);
-  metrics.fileBytes("out", bytes.byteLength);
+  metrics.countFileBytes("out", bytes.byteLength);
   if (response.writableLength > 0) response.prependOnceListener("finish", disconnectIdle(response, idleMs));
 }
 
-const nothing = new Uint8Array();
+const emptyBytes = new Uint8Array();
 
 /** Resolves once the system has taken the chunk; disconnects a client that takes nothing of it for `idleMs`. */
-async function written({ exchange, idleMs }: SendBytesOptions, chunk: Uint8Array, gone: AbortSignal): Promise<void> {
+async function writeChunk(
+  { exchange, idleMs }: SendBytesOptions,
+  chunk: Uint8Array,
+  disconnect: AbortSignal,
+): Promise<void> {
   const { response } = exchange;
-  const end = disconnectIdle(response, idleMs);
+  const cancelTimeout = disconnectIdle(response, idleMs);
   try {
-    await unlessAborted(gone, new Promise<void>((resolve) => response.write(chunk, () => resolve())));
+    await unlessAborted(disconnect, new Promise<void>((resolve) => response.write(chunk, () => resolve())));
   } finally {
-    end();
+    cancelTimeout();
   }
 }
 
 /** Resolves once the client has taken what was written; disconnects it when it takes nothing for `idleMs`. */
-export async function taken(
+export async function waitForClient(
   { exchange, idleMs }: Pick<SendBytesOptions, "exchange" | "idleMs">,
   event: "drain" | "finish",
-  gone: AbortSignal,
+  disconnect: AbortSignal,
 ): Promise<void> {
   const { response } = exchange;
   response.prependOnceListener(event, disconnectIdle(response, idleMs));
-  await once(response, event, { signal: gone });
+  await once(response, event, { signal: disconnect });
 }
 
 /**
  * For HEAD: a file that is lost by its record is answered as GET would be, which may still find its bytes on some node.
  * @throws {DepositoError} `file-lost`, `not-enough-nodes`
  */
-export async function requireBytes(
-  { depot }: Pick<ApiOptions, "depot">,
+export async function requireReadable(
+  { service }: Pick<ApiOptions, "service">,
   { response }: Exchange,
   retrieval: Retrieval,
 ): Promise<void> {
   const { record } = retrieval;
   const { sizeBytes } = record.blob;
-  if (depot.standing(record).state !== "lost" || retrieval.atHand({ start: 0, end: sizeBytes }) !== undefined) return;
-  const left = new AbortController();
-  response.once("close", () => left.abort(new DepositoError("upload-aborted", "the client went away")));
-  for await (const _ of retrieval.read({ start: 0, end: Math.min(1, sizeBytes) }, left.signal)) return;
+  if (service.health(record).state !== "lost" || retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined)
+    return;
+  const disconnect = new AbortController();
+  response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client went away")));
+  for await (const _ of retrieval.read({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;
 }

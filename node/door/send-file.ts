@@ -5,11 +5,11 @@ import type { ApiOptions } from "./context.ts";
 import type { Exchange } from "./exchange.ts";
 import { parseRange } from "./headers/byte-range.ts";
 import type { HttpMetrics } from "./http-metrics.ts";
-import { beginReply, type HeaderList } from "./reply.ts";
-import { requireBytes, sendBytes } from "./send-bytes.ts";
+import { type HeaderList, startResponse } from "./reply.ts";
+import { requireReadable, sendBytes } from "./send-bytes.ts";
 
 /** The bytes that a reader gets; `end` is exclusive. */
-export interface ChosenBytes {
+export interface SelectedRange {
   /** 404 where the file stands for a missing one. */
   readonly status: 200 | 206 | 404;
   readonly start: number;
@@ -17,11 +17,11 @@ export interface ChosenBytes {
 }
 
 /** What `Range` and `If-Range` ask for; `tags` are those of the file. Undefined: it lies beyond the end. */
-export function chooseBytes(
+export function selectRange(
   headers: IncomingHttpHeaders,
   tags: readonly string[],
   sizeBytes: number,
-): ChosenBytes | undefined {
+): SelectedRange | undefined {
   const isRanged = tags.some((tag) => allowsRange(headers, tag));
   const range = parseRange(isRanged ? headers.range : undefined, sizeBytes);
   switch (range.type) {
@@ -34,13 +34,13 @@ export function chooseBytes(
   }
 }
 
-export interface FileAnswer {
+export interface FileResponse {
   readonly retrieval: Retrieval;
-  readonly bytes: ChosenBytes;
+  readonly bytes: SelectedRange;
   /** Without length and range. */
   readonly headers: HeaderList;
   /** By the monotonic clock. */
-  readonly beganMs: number;
+  readonly startMs: number;
 }
 
 /** Answers GET and HEAD of a file. @throws {DepositoError} why its bytes cannot be read */
@@ -48,18 +48,18 @@ export async function sendFile(
   options: ApiOptions,
   metrics: HttpMetrics,
   exchange: Exchange,
-  { retrieval, bytes, headers: described, beganMs }: FileAnswer,
+  { retrieval, bytes, headers: fileHeaders, startMs }: FileResponse,
 ): Promise<void> {
   const { request, response } = exchange;
   const { status, start, end } = bytes;
-  const headers = [...described, "Content-Length", end - start];
+  const headers = [...fileHeaders, "Content-Length", end - start];
   if (status === 206) headers.push("Content-Range", `bytes ${start}-${end - 1}/${retrieval.record.blob.sizeBytes}`);
   if (request.method === "HEAD") {
-    await requireBytes(options, exchange, retrieval);
-    beginReply(response, status, headers);
+    await requireReadable(options, exchange, retrieval);
+    startResponse(response, status, headers);
     return void response.end();
   }
   const idleMs = options.limits.downloadIdleMs;
-  const onFirstBytes = () => options.tally.retrieved(options.clock.monotonicMs() - beganMs);
+  const onFirstBytes = () => options.tally.recordRetrieval(options.clock.monotonicMs() - startMs);
   await sendBytes({ exchange, retrieval, start, end, status, headers, idleMs, metrics, onFirstBytes });
 }

@@ -1,29 +1,29 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import { repeatedly } from "../base/clock.ts";
+import { repeatEvery } from "../base/clock.ts";
 import type { Exchange } from "./exchange.ts";
-import { beginReply, securityHeaders } from "./reply.ts";
+import { securityHeaders, startResponse } from "./reply.ts";
 
 /** Some SDKs give up an answer that brings no byte for three seconds, and proxies one that is silent for a minute. */
-const sayEveryMs = 1000;
+const keepAliveIntervalMs = 1000;
 
 /** Enough for three days. */
-const mostSpaces = 256 * 1024;
-const usualBytes = 64 * 1024;
+const maxPaddingBytes = 256 * 1024;
+const defaultMaxBytes = 64 * 1024;
 
 /** The document that an answer is to bring. */
-export interface SlowDocument<T> {
+export interface SlowResponseOptions<T> {
   /** Of an answer that begins before the document is there. */
   readonly headers: OutgoingHttpHeaders;
   /** What the document begins with in any case; white space may follow it. */
-  readonly opening: string;
+  readonly preamble: string;
   /** The whole document. */
-  readonly write: (result: T) => string;
+  readonly serialize: (result: T) => string;
   /** Answers as usual, where the work was quick. */
   readonly send: (result: T) => void;
   /** Of the whole document; left out: 64 KiB. Infinite: no length is declared, for clients that must parse the document anyway. */
-  readonly longestBytes?: number;
+  readonly maxBytes?: number;
   /** While this is false the answer does not begin, so that a late refusal keeps its status. */
-  readonly mayBegin?: () => boolean;
+  readonly mayStart?: () => boolean;
 }
 
 /**
@@ -32,33 +32,37 @@ export interface SlowDocument<T> {
  * of 200, some programs would take it for a success, and delete the source of a move.
  * @throws what `work` fails with
  */
-export async function answerInTime<T>(exchange: Exchange, work: Promise<T>, document: SlowDocument<T>): Promise<void> {
+export async function respondWithKeepAlive<T>(
+  exchange: Exchange,
+  work: Promise<T>,
+  options: SlowResponseOptions<T>,
+): Promise<void> {
   const { response, clock } = exchange;
-  const { headers, opening, write, send, longestBytes = usualBytes, mayBegin } = document;
-  const hasLength = Number.isFinite(longestBytes);
+  const { headers, preamble, serialize, send, maxBytes = defaultMaxBytes, mayStart } = options;
+  const hasLength = Number.isFinite(maxBytes);
   // The length is said, and filled with white space behind the document: a proxy that asks by HTTP/1.0, as nginx does by
   // default, sees by nothing else that an answer was broken off.
-  const begunBytes = mostSpaces + longestBytes;
-  let leftBytes = begunBytes;
-  const say = (text: string): void => {
+  const declaredBytes = maxPaddingBytes + maxBytes;
+  let remainingBytes = declaredBytes;
+  const writeText = (text: string): void => {
     response.write(text);
-    leftBytes -= text.length;
+    remainingBytes -= text.length;
   };
-  const stop = repeatedly(clock, sayEveryMs, () => {
-    if (response.destroyed || (hasLength && leftBytes <= longestBytes) || mayBegin?.() === false) return;
+  const stop = repeatEvery(clock, keepAliveIntervalMs, () => {
+    if (response.destroyed || (hasLength && remainingBytes <= maxBytes) || mayStart?.() === false) return;
     if (!response.headersSent) {
       // A proxy that gathers the answer would keep the white space to itself.
-      const length = { ...(hasLength && { "Content-Length": begunBytes }), "X-Accel-Buffering": "no" };
-      beginReply(response, 200, { ...securityHeaders, ...headers, ...length });
-      say(opening);
+      const length = { ...(hasLength && { "Content-Length": declaredBytes }), "X-Accel-Buffering": "no" };
+      startResponse(response, 200, { ...securityHeaders, ...headers, ...length });
+      writeText(preamble);
     }
-    say(" ");
+    writeText(" ");
   });
   try {
     const result = await work;
     if (!response.headersSent) return send(result);
-    const text = write(result).slice(opening.length);
-    const rest = Buffer.alloc(hasLength ? leftBytes : Buffer.byteLength(text), " ");
+    const text = serialize(result).slice(preamble.length);
+    const rest = Buffer.alloc(hasLength ? remainingBytes : Buffer.byteLength(text), " ");
     rest.write(text);
     response.end(rest);
   } finally {

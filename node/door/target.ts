@@ -45,14 +45,14 @@ export function percentDecode(text: string, code: ErrorCode): string {
   if (/^[\x20-\x24\x26-\x7e]*$/.test(text)) return text;
   const bytes = Buffer.allocUnsafe(text.length);
   let length = 0;
-  for (let at = 0; at < text.length; at++) {
-    let byte = text.charCodeAt(at);
+  for (let index = 0; index < text.length; index++) {
+    let byte = text.charCodeAt(index);
     if (byte === percentSign) {
-      const digits = text.slice(at + 1, at + 3);
+      const digits = text.slice(index + 1, index + 3);
       if (!/^[0-9a-fA-F]{2}$/.test(digits))
         throw new DepositoError(code, "a '%' must be followed by two hexadecimal digits");
       byte = Number.parseInt(digits, 16);
-      at += 2;
+      index += 2;
     }
     bytes[length++] = byte;
   }

@@ -1,4 +1,4 @@
-import type { Stretch } from "../catalog/row-cursor.ts";
+import type { ByteSlice } from "../catalog/row-cursor.ts";
 
 const digits = Buffer.from("0123456789abcdef", "latin1");
 const codeOf = (character: string): number => character.charCodeAt(0);
@@ -13,7 +13,7 @@ export interface Escaping {
 }
 
 /** `plain` matches the Latin-1 characters of all bytes that need no escaping. */
-export function escapingBy(plain: RegExp, escape: (text: string) => string): Escaping {
+export function createEscaping(plain: RegExp, escape: (text: string) => string): Escaping {
   const mustEscape = Uint8Array.from({ length: 256 }, (_, byte) => (plain.test(String.fromCharCode(byte)) ? 0 : 1));
   return { mustEscape, escape };
 }
@@ -22,16 +22,16 @@ export function escapingBy(plain: RegExp, escape: (text: string) => string): Esc
  * Writes a document directly as bytes. As text, an answer of half a megabyte would be processed three times: to join
  * its pieces, to measure them and to encode them.
  */
-export class TextBytes {
+export class DocumentWriter {
   readonly #escaping: Escaping;
   #bytes: Buffer;
   #end = 0;
   /** The last date that was written, because neighbouring files are often from one day. */
   #day = { number: Number.NaN, text: Buffer.alloc(0) };
 
-  constructor(roomBytes: number, escaping: Escaping) {
+  constructor(capacityBytes: number, escaping: Escaping) {
     this.#escaping = escaping;
-    this.#bytes = Buffer.allocUnsafeSlow(roomBytes);
+    this.#bytes = Buffer.allocUnsafeSlow(capacityBytes);
   }
 
   get written(): Buffer {
@@ -41,30 +41,30 @@ export class TextBytes {
   /** Writes a finished part. */
   raw(bytes: Uint8Array): void {
     const { length } = bytes;
-    this.#makeRoom(length);
+    this.#ensureCapacity(length);
     const target = this.#bytes;
     const end = this.#end;
     // For fewer bytes a loop is faster than a call of `set`.
     if (length > 24) target.set(bytes, end);
-    else for (let at = 0; at < length; at += 1) target[end + at] = bytes[at] as number;
+    else for (let index = 0; index < length; index += 1) target[end + index] = bytes[index] as number;
     this.#end = end + length;
   }
 
   /** Writes a whole number from 0. */
-  whole(value: number): void {
+  integer(value: number): void {
     let length = 1;
     for (let power = 10; power <= value; power *= 10) length += 1;
-    this.#makeRoom(length);
+    this.#ensureCapacity(length);
     this.#digits(value, length);
   }
 
   /** Writes bytes as hexadecimal digits. */
-  hex({ bytes, from, to }: Stretch): void {
-    this.#makeRoom(2 * (to - from));
+  hex({ bytes, from, to }: ByteSlice): void {
+    this.#ensureCapacity(2 * (to - from));
     const target = this.#bytes;
     let end = this.#end;
-    for (let at = from; at < to; at += 1) {
-      const byte = bytes[at] as number;
+    for (let index = from; index < to; index += 1) {
+      const byte = bytes[index] as number;
       target[end++] = digits[byte >> 4] as number;
       target[end++] = digits[byte & 15] as number;
     }
@@ -72,13 +72,13 @@ export class TextBytes {
   }
 
   /** Writes a string from its UTF-8 bytes. */
-  text({ bytes, from, to }: Stretch): void {
-    this.#makeRoom(to - from);
+  text({ bytes, from, to }: ByteSlice): void {
+    this.#ensureCapacity(to - from);
     const { mustEscape, escape } = this.#escaping;
     const target = this.#bytes;
     let end = this.#end;
-    for (let at = from; at < to; at += 1) {
-      const byte = bytes[at] as number;
+    for (let index = from; index < to; index += 1) {
+      const byte = bytes[index] as number;
       if (mustEscape[byte] === 1) return this.raw(Buffer.from(escape(bytes.toString("utf8", from, to))));
       target[end++] = byte;
     }
@@ -94,7 +94,7 @@ export class TextBytes {
     const ms = (wallMs - day * dayMs) | 0;
     const second = (ms / 1000) | 0;
     const minute = (second / 60) | 0;
-    this.#makeRoom(13);
+    this.#ensureCapacity(13);
     this.#digits((minute / 60) | 0, 2);
     this.#bytes[this.#end++] = colon;
     this.#digits(minute % 60, 2);
@@ -109,15 +109,15 @@ export class TextBytes {
     const target = this.#bytes;
     const from = this.#end;
     let rest = value;
-    for (let at = from + length - 1; at >= from; at -= 1) {
+    for (let index = from + length - 1; index >= from; index -= 1) {
       const next = Math.floor(rest / 10);
-      target[at] = zero + (rest - 10 * next);
+      target[index] = zero + (rest - 10 * next);
       rest = next;
     }
     this.#end = from + length;
   }
 
-  #makeRoom(count: number): void {
+  #ensureCapacity(count: number): void {
     const needed = this.#end + count;
     if (needed <= this.#bytes.length) return;
     const larger = Buffer.allocUnsafeSlow(2 * needed);

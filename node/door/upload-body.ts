@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
-import { passing } from "../base/passing-bytes.ts";
+import { markTransient } from "../base/passing-bytes.ts";
 import type { Body } from "../depot/file-requests.ts";
-import type { DoorPace } from "./door-pace.ts";
-import type { Access } from "./exchange.ts";
-import { type StatedDigest, withDigests } from "./headers/repr-digest.ts";
+import type { EventLoopThrottle } from "./door-pace.ts";
+import type { CredentialGuard } from "./exchange.ts";
+import { type DeclaredDigest, verifyDigests } from "./headers/repr-digest.ts";
 
 export interface UploadBodyOptions {
   readonly request: IncomingMessage;
@@ -16,11 +16,11 @@ export interface UploadBodyOptions {
   readonly idleMs: number;
   readonly clock: Clock;
   /** Lets many bodies be read in turns; left out for small ones. */
-  readonly pace?: Pick<DoorPace, "next"> | undefined;
+  readonly throttle?: Pick<EventLoopThrottle, "next"> | undefined;
   /** What the request states of these bytes, where their reader does not check it. */
-  readonly digests?: readonly StatedDigest[] | undefined;
+  readonly digests?: readonly DeclaredDigest[] | undefined;
   /** Confirmed before the last bytes are passed on; left out if the request needs no credentials. */
-  readonly access?: Access | undefined;
+  readonly access?: CredentialGuard | undefined;
 }
 
 /**
@@ -32,7 +32,7 @@ export interface UploadBodyOptions {
 export class UploadBody implements Body {
   readonly #options: UploadBodyOptions;
   #receivedBytes = 0;
-  #awaitedMs = 0;
+  #clientWaitMs = 0;
   #continued = false;
   #ended = false;
   #failure: DepositoError | undefined;
@@ -43,7 +43,7 @@ export class UploadBody implements Body {
   }
 
   /** Whether the client waits for `100 Continue` before it sends the body. */
-  get awaited(): boolean {
+  get awaitsContinue(): boolean {
     return !this.#continued && expectsContinue(this.#options.request);
   }
 
@@ -52,50 +52,50 @@ export class UploadBody implements Body {
   }
 
   /** How long this node has waited for the client's bytes. */
-  get awaitedMs(): number {
-    return this.#awaitedMs;
+  get clientWaitMs(): number {
+    return this.#clientWaitMs;
   }
 
   /** Tells a waiting client to send the body; may be called twice. */
-  want(): void {
-    if (this.awaited) this.#options.response.writeContinue();
+  sendContinue(): void {
+    if (this.awaitsContinue) this.#options.response.writeContinue();
     this.#continued = true;
   }
 
-  takeArrived(): Uint8Array | undefined {
+  takeBuffered(): Uint8Array | undefined {
     const { request, digests = [], access } = this.#options;
-    const isWhole = this.#receivedBytes === 0 && !request.destroyed && !this.awaited && this.#hasArrived;
-    if (!isWhole || digests.length > 0 || access?.isFresh() === false) return undefined;
-    const chunks = [...this.#arrived()];
+    const isComplete = this.#receivedBytes === 0 && !request.destroyed && !this.awaitsContinue && this.#isFullyBuffered;
+    if (!isComplete || digests.length > 0 || access?.isFresh() === false) return undefined;
+    const chunks = [...this.#bufferedChunks()];
     return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
     const { digests = [] } = this.#options;
-    return digests.length === 0 ? this.#bytes() : withDigests(this.#bytes(), digests);
+    return digests.length === 0 ? this.#bytes() : verifyDigests(this.#bytes(), digests);
   }
 
   async *#bytes(): AsyncGenerator<Uint8Array, void, undefined> {
-    this.want();
+    this.sendContinue();
     const { request } = this.#options;
     if (request.readableEnded) return; // an empty body emits no end
     // Even if all of it has arrived: its end would never be emitted.
     if (request.destroyed) throw aborted();
-    if (this.#hasArrived) {
+    if (this.#isFullyBuffered) {
       await this.#options.access?.confirm(); // the credentials may have been replaced meanwhile
-      return yield* this.#arrived();
+      return yield* this.#bufferedChunks();
     }
     const onReadable = (): void => this.#wake?.();
     const onEnd = (): void => this.#end();
     const onClose = (): void => this.#fail(aborted);
     request.on("readable", onReadable).on("end", onEnd).on("error", onClose).on("close", onClose);
     const { access } = this.#options;
-    const endWatch = access?.watch();
+    const stopWatch = access?.watch();
     let isConfirmed = access === undefined;
     try {
       for (;;) {
         const chunk = await this.#next();
-        if (!isConfirmed && (chunk === undefined || this.#isAllHere)) {
+        if (!isConfirmed && (chunk === undefined || this.#isFullyRead)) {
           await access?.confirm();
           isConfirmed = true;
         }
@@ -103,7 +103,7 @@ export class UploadBody implements Body {
         yield chunk;
       }
     } finally {
-      endWatch?.();
+      stopWatch?.();
       request.off("readable", onReadable).off("end", onEnd).off("error", onClose).off("close", onClose);
     }
   }
@@ -112,10 +112,10 @@ export class UploadBody implements Body {
    * The chunks that are here already: a small body usually arrives with the header fields. One `read` may not return
    * all of it.
    */
-  *#arrived(): Generator<Uint8Array, void, undefined> {
+  *#bufferedChunks(): Generator<Uint8Array, void, undefined> {
     const { request } = this.#options;
     for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read())
-      yield this.#counted(bytes);
+      yield this.#countChunk(bytes);
     if (!request.complete) request.resume(); // its end is still to be read
   }
 
@@ -123,45 +123,45 @@ export class UploadBody implements Body {
    * Whether the whole body has arrived. `node:http` sets `complete` only after it has passed on the last bytes of a
    * packet.
    */
-  get #hasArrived(): boolean {
+  get #isFullyBuffered(): boolean {
     const { complete, readableLength, headers } = this.#options.request;
     return complete || (readableLength > 0 && readableLength === Number(headers["content-length"]));
   }
 
   /** Whether the last chunk that was read ends the body. */
-  get #isAllHere(): boolean {
+  get #isFullyRead(): boolean {
     const { complete, readableLength, headers } = this.#options.request;
     return readableLength === 0 && (complete || this.#receivedBytes === Number(headers["content-length"]));
   }
 
   async #next(): Promise<Uint8Array | undefined> {
-    const { request, pace } = this.#options;
+    const { request, throttle } = this.#options;
     for (;;) {
-      if (request.readableLength > 0) await pace?.next();
+      if (request.readableLength > 0) await throttle?.next();
       // Read even after a failure, because an upload in parts keeps all bytes that have arrived.
       const chunk = request.read() as Uint8Array | null;
-      if (chunk !== null) return this.#counted(chunk);
+      if (chunk !== null) return this.#countChunk(chunk);
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#ended) return undefined;
       await this.#wait();
     }
   }
 
-  #counted(chunk: Uint8Array): Uint8Array {
+  #countChunk(chunk: Uint8Array): Uint8Array {
     const { limit } = this.#options;
     this.#receivedBytes += chunk.byteLength;
     if (limit !== undefined && this.#receivedBytes > limit.maxBytes) throw limit.tooLarge();
-    return passing(chunk);
+    return markTransient(chunk);
   }
 
   #wait(): Promise<void> {
     const { clock, idleMs } = this.#options;
-    const beganMs = clock.monotonicMs();
+    const startMs = clock.monotonicMs();
     return new Promise<void>((resolve) => {
       const cancel = clock.after(idleMs, () => this.#fail(() => timedOut(idleMs)));
       this.#wake = () => {
         cancel();
-        this.#awaitedMs += clock.monotonicMs() - beganMs;
+        this.#clientWaitMs += clock.monotonicMs() - startMs;
         this.#wake = undefined;
         resolve();
       };

@@ -1,21 +1,21 @@
 import type { ServerResponse } from "node:http";
 import { DepositoError } from "../base/errors.ts";
-import { SharedPlaces } from "../base/shared-places.ts";
+import { FairSharePool } from "../base/shared-places.ts";
 
-interface Waiting {
+interface Waiter {
   readonly owner: string;
   readonly size: number;
-  readonly begin: () => void;
+  readonly start: () => void;
 }
 
-export interface WaitingLineOptions {
+export interface RequestQueueOptions {
   /** The number of requests at a time, or a budget of which each request takes a part. */
-  readonly atOnce: number | SharedPlaces;
-  readonly waiting: number;
+  readonly concurrency: number | FairSharePool;
+  readonly maxQueued: number;
 }
 
 /** The memory of a long answer with its compression, until it has left. */
-export const longAnswerBytes = 4 << 20;
+export const largeResponseBytes = 4 << 20;
 
 /**
  * Answers few expensive requests at a time. The others wait in the order of their arrival, except that an owner (a
@@ -26,67 +26,68 @@ export const longAnswerBytes = 4 << 20;
  *     └► line ──┴ its client leaves: out of it
  *         └ full: 429
  */
-export class WaitingLine {
-  readonly #places: SharedPlaces;
-  readonly #room: SharedPlaces;
-  readonly #waiting = new Set<Waiting>();
+export class RequestQueue {
+  readonly #slots: FairSharePool;
+  readonly #queueSlots: FairSharePool;
+  readonly #waiters = new Set<Waiter>();
 
-  constructor({ atOnce, waiting }: WaitingLineOptions) {
-    this.#places = typeof atOnce === "number" ? new SharedPlaces(atOnce) : atOnce;
-    this.#room = new SharedPlaces(waiting);
-    this.#places.watch(() => this.#admit());
+  constructor({ concurrency, maxQueued }: RequestQueueOptions) {
+    this.#slots = typeof concurrency === "number" ? new FairSharePool(concurrency) : concurrency;
+    this.#queueSlots = new FairSharePool(maxQueued);
+    this.#slots.onRelease(() => this.#admit());
   }
 
   /**
    * Resolves when the request may be answered; its place is free again once the answer has left this process.
    * @throws {DepositoError} `too-many-requests`; `upload-aborted`: its client has gone.
    */
-  async enter(owner: string, response: ServerResponse, size = 1): Promise<void> {
-    if (response.destroyed) throw goneAway();
-    if (this.#waiting.size === 0 && this.#places.take(owner, size)) this.#leaveAfter(owner, response, size);
+  async acquire(owner: string, response: ServerResponse, size = 1): Promise<void> {
+    if (response.destroyed) throw clientDisconnected();
+    if (this.#waiters.size === 0 && this.#slots.tryAcquire(owner, size)) this.#releaseOnClose(owner, response, size);
     else await this.#wait(owner, response, size);
   }
 
-  #leaveAfter(owner: string, response: ServerResponse, size: number): void {
-    response.once("close", () => this.#places.leave(owner, size));
+  #releaseOnClose(owner: string, response: ServerResponse, size: number): void {
+    response.once("close", () => this.#slots.release(owner, size));
   }
 
   #wait(owner: string, response: ServerResponse, size: number): Promise<void> {
-    if (!this.#room.take(owner)) throw new DepositoError("too-many-requests", "too many such requests wait already");
+    if (!this.#queueSlots.tryAcquire(owner))
+      throw new DepositoError("too-many-requests", "too many such requests wait already");
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const leave = (): void => {
-      this.#waiting.delete(waiting);
-      this.#room.leave(owner);
-      response.off("close", giveUp);
+    const dequeue = (): void => {
+      this.#waiters.delete(waiter);
+      this.#queueSlots.release(owner);
+      response.off("close", onClose);
     };
-    const giveUp = (): void => {
-      leave();
-      reject(goneAway());
+    const onClose = (): void => {
+      dequeue();
+      reject(clientDisconnected());
       this.#admit();
     };
-    const waiting: Waiting = {
+    const waiter: Waiter = {
       owner,
       size,
-      begin: () => {
-        leave();
-        this.#leaveAfter(owner, response, size);
+      start: () => {
+        dequeue();
+        this.#releaseOnClose(owner, response, size);
         resolve();
       },
     };
-    this.#waiting.add(waiting);
-    response.once("close", giveUp);
+    this.#waiters.add(waiter);
+    response.once("close", onClose);
     this.#admit();
     return promise;
   }
 
   #admit(): void {
-    for (const { owner, size, begin } of this.#waiting)
-      if (this.#places.take(owner, size)) begin();
+    for (const { owner, size, start } of this.#waiters)
+      if (this.#slots.tryAcquire(owner, size)) start();
       // Not enough is free for the first in line: smaller requests behind it must not take that away again and again.
-      else if (!this.#places.has(owner)) break;
+      else if (!this.#slots.has(owner)) break;
   }
 }
 
-function goneAway(): DepositoError {
+function clientDisconnected(): DepositoError {
   return new DepositoError("upload-aborted", "the client went away before its answer");
 }

@@ -10,26 +10,26 @@ export class ByteWriter {
   #sizeBytes = 0;
 
   u8(value: number): this {
-    const at = this.#take(1);
-    this.#bytes.writeUInt8(value, at);
+    const offset = this.#reserve(1);
+    this.#bytes.writeUInt8(value, offset);
     return this;
   }
 
   u32(value: number): this {
-    const at = this.#take(4);
-    this.#bytes.writeUInt32BE(value, at);
+    const offset = this.#reserve(4);
+    this.#bytes.writeUInt32BE(value, offset);
     return this;
   }
 
   /** A whole number up to 2^53 - 1, in 8 bytes. */
-  whole(value: number): this {
+  u64(value: number): this {
     invariant(Number.isSafeInteger(value) && value >= 0, () => `cannot send ${value} as a whole number`);
     return this.u32(Math.floor(value / twoTo32)).u32(value % twoTo32);
   }
 
   raw(value: Uint8Array): this {
-    const at = this.#take(value.length);
-    this.#bytes.set(value, at);
+    const offset = this.#reserve(value.length);
+    this.#bytes.set(value, offset);
     return this;
   }
 
@@ -39,15 +39,15 @@ export class ByteWriter {
   }
 
   /** The offset of the next `sizeBytes` bytes. */
-  #take(sizeBytes: number): number {
-    const at = this.#sizeBytes;
+  #reserve(sizeBytes: number): number {
+    const offset = this.#sizeBytes;
     this.#sizeBytes += sizeBytes;
     if (this.#sizeBytes > this.#bytes.length) {
       const larger = Buffer.allocUnsafe(Math.max(2 * this.#bytes.length, this.#sizeBytes));
-      larger.set(this.#bytes.subarray(0, at));
+      larger.set(this.#bytes.subarray(0, offset));
       this.#bytes = larger;
     }
-    return at;
+    return offset;
   }
 }
 
@@ -87,7 +87,7 @@ export class ByteReader {
     return value;
   }
 
-  whole(): number {
+  u64(): number {
     const high = this.u32();
     const low = this.u32();
     if (high > maxHigh) this.#failed = true;

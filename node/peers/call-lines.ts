@@ -1,14 +1,14 @@
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
-import { Exchange, encodeMessage, type Message, signEveryMs } from "./exchange.ts";
+import { Exchange, encodeMessage, keepAliveEveryMs, type Message } from "./exchange.ts";
 import { type EncodedFrame, frameTypes } from "./frames.ts";
-import { type Dialed, unreachable } from "./handshake.ts";
-import type { Line } from "./line.ts";
+import { type DialTarget, unreachableError } from "./handshake.ts";
+import type { PeerConnection } from "./line.ts";
 import type { PeerDirectory } from "./types.ts";
 
 /** Opens a line. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
-export type Dial = (dialed: Dialed) => Promise<Line>;
+export type Dial = (target: DialTarget) => Promise<PeerConnection>;
 
 /** How long a peer may keep this node waiting, in each kind of wait. */
 export interface PeerDeadlines {
@@ -18,70 +18,65 @@ export interface PeerDeadlines {
 
 /**
  * `shared`, `copies`: many short calls on one line each, so that calls for clients do not wait behind copies for nodes.
- * `own`: a line for one call, which lasts as long as a client takes to read or send.
+ * `options`: a line for one call, which lasts as long as a client takes to read or send.
  */
-export type LineUse = "shared" | "copies" | "own";
+export type ConnectionKind = "shared" | "copies" | "own";
 
-export interface CallLineOptions {
+export interface CallConnectionOptions {
   readonly peer: string;
-  readonly line: Line;
-  readonly use: LineUse;
+  readonly connection: PeerConnection;
+  readonly kind: ConnectionKind;
   readonly clock: Clock;
   /** The last call under way has ended. */
-  readonly onFree?: (line: CallLine) => void;
-  readonly onClosed?: (line: CallLine) => void;
+  readonly onIdle?: (connection: CallConnection) => void;
+  readonly onClosed?: (connection: CallConnection) => void;
 }
 
 /** The caller's end of one line: its calls, by number. */
-export class CallLine {
-  readonly #own: CallLineOptions;
+export class CallConnection {
+  readonly #options: CallConnectionOptions;
   readonly #exchanges = new Map<number, Exchange>();
-  #lastNumber = 0;
+  #lastCallId = 0;
   /** Calls without an answer in time since the last frame of the peer. */
   #unanswered = 0;
   #closedBy: Error | undefined;
 
-  constructor(options: CallLineOptions) {
-    this.#own = options;
+  constructor(options: CallConnectionOptions) {
+    this.#options = options;
     // What the callee does not have yet waits for the link, whichever call's bytes are before it.
-    let movedMs = options.clock.monotonicMs();
-    const sending = () => {
-      if (options.clock.monotonicMs() - movedMs < signEveryMs) return;
-      movedMs = options.clock.monotonicMs();
-      for (const exchange of this.#exchanges.values()) if (!exchange.isHeard) exchange.moved();
+    let lastProgressMs = options.clock.monotonicMs();
+    const noteSendProgress = () => {
+      if (options.clock.monotonicMs() - lastProgressMs < keepAliveEveryMs) return;
+      lastProgressMs = options.clock.monotonicMs();
+      for (const exchange of this.#exchanges.values()) if (!exchange.isDelivered) exchange.noteProgress();
     };
-    options.line.listen({
-      left: sending,
-      arriving: (number) => this.#exchanges.get(number)?.moved(),
+    options.connection.listen({
+      drained: noteSendProgress,
+      receiving: (number) => this.#exchanges.get(number)?.noteProgress(),
       frame: (frame) => {
         this.#unanswered = 0;
-        if (frame.type === frameTypes.working && frame.number === 0) return sending();
+        if (frame.type === frameTypes.working && frame.number === 0) return noteSendProgress();
         // Late answers are ignored.
         this.#exchanges.get(frame.number)?.receive(frame);
         if (frame.type !== frameTypes.answer && frame.type !== frameTypes.refusal) return;
-        if (this.#exchanges.delete(frame.number) && this.#exchanges.size === 0) this.#own.onFree?.(this);
+        if (this.#exchanges.delete(frame.number) && this.#exchanges.size === 0) this.#options.onIdle?.(this);
       },
-      closed: (why) => this.close(unreachable(this.#own.peer, why)),
+      closed: (reason) => this.close(unreachableError(this.#options.peer, reason)),
     });
   }
 
-  call(name: string, args: unknown, { besides, bytes }: Attached = {}): Exchange {
-    this.#lastNumber = (this.#lastNumber + 1) % 2 ** 32;
-    const number = this.#lastNumber;
-    const onAbandoned = (error: Error) => this.#abandoned(number, error);
-    const exchange = new Exchange({ ...this.#own, number, onAbandoned });
+  call(name: string, args: unknown, { extra, bytes }: CallAttachments = {}): Exchange {
+    this.#lastCallId = (this.#lastCallId + 1) % 2 ** 32;
+    const number = this.#lastCallId;
+    const onAbandoned = (error: Error) => this.#onAbandoned(number, error);
+    const exchange = new Exchange({ ...this.#options, number, onAbandoned });
     if (this.#closedBy !== undefined) {
       exchange.fail(this.#closedBy); // since the caller was given this line
       return exchange;
     }
     this.#exchanges.set(number, exchange);
-    this.#own.line.send(
-      encodeMessage(
-        "call",
-        number,
-        besides === undefined ? [name, args ?? null] : [name, args ?? null, besides],
-        bytes,
-      ),
+    this.#options.connection.send(
+      encodeMessage("call", number, extra === undefined ? [name, args ?? null] : [name, args ?? null, extra], bytes),
       "urgent",
     );
     return exchange;
@@ -90,22 +85,22 @@ export class CallLine {
   /** Ends the line, and every call on it. */
   close(error: Error): void {
     this.#closedBy ??= error;
-    this.#own.line.close();
+    this.#options.connection.close();
     const exchanges = [...this.#exchanges.values()];
     this.#exchanges.clear();
     for (const exchange of exchanges) exchange.fail(error);
-    this.#own.onClosed?.(this);
+    this.#options.onClosed?.(this);
   }
 
   /** Ends a line that only this call used, which tells the peer; and a shared one on which nothing is answered any more. */
-  #abandoned(number: number, error: Error): void {
+  #onAbandoned(number: number, error: Error): void {
     this.#exchanges.delete(number);
     this.#unanswered += 1;
-    if (this.#own.use === "own" || this.#unanswered >= maxUnanswered) this.close(error);
+    if (this.#options.kind === "own" || this.#unanswered >= maxUnanswered) this.close(error);
   }
 }
 
-export interface PeerLinesOptions {
+export interface ConnectionPoolOptions {
   readonly peer: NodeId;
   readonly directory: PeerDirectory;
   readonly dial: Dial;
@@ -114,59 +109,59 @@ export interface PeerLinesOptions {
 }
 
 /** The lines on which this node calls one peer: dialed when they are needed, and kept for the next call. */
-export class PeerLines {
+export class ConnectionPool {
   readonly peer: NodeId;
   readonly deadlines: PeerDeadlines;
   /** Reads under way whose bytes come by themselves (`calls/reads.ts`). */
-  streams = 0;
-  readonly #own: PeerLinesOptions;
-  readonly #shared = new Map<LineUse, Promise<CallLine>>();
-  readonly #idle = new Map<CallLine, () => void>();
-  readonly #all = new Set<CallLine>();
+  activeReadStreams = 0;
+  readonly #options: ConnectionPoolOptions;
+  readonly #shared = new Map<ConnectionKind, Promise<CallConnection>>();
+  readonly #idle = new Map<CallConnection, () => void>();
+  readonly #connections = new Set<CallConnection>();
   #dialing = new AbortController();
 
-  constructor(options: PeerLinesOptions) {
-    this.#own = options;
+  constructor(options: ConnectionPoolOptions) {
+    this.#options = options;
     this.peer = options.peer;
     this.deadlines = options.deadlines;
   }
 
-  /** The answer to a call without pieces. @throws what `begin` and `answerTo` throw */
-  async ask(use: LineUse, name: string, args: unknown, how: AskOptions = {}): Promise<Message> {
-    return await answerTo(await this.begin(use, name, args, how), this.deadlines.progressMs, how);
+  /** The answer to a call without pieces. @throws what `startCall` and `awaitResponse` throw */
+  async call(kind: ConnectionKind, name: string, args: unknown, options: CallOptions = {}): Promise<Message> {
+    return await awaitResponse(await this.startCall(kind, name, args, options), this.deadlines.progressMs, options);
   }
 
   /** Begins a call. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
-  async begin(use: LineUse, name: string, args: unknown, attached?: Attached): Promise<Exchange> {
-    const [idle] = use === "own" ? this.#idle : [];
+  async startCall(kind: ConnectionKind, name: string, args: unknown, attachments?: CallAttachments): Promise<Exchange> {
+    const [idle] = kind === "own" ? this.#idle : [];
     if (idle !== undefined) {
-      const [line, cancel] = idle;
+      const [connection, cancel] = idle;
       cancel();
-      this.#idle.delete(line);
-      return line.call(name, args, attached);
+      this.#idle.delete(connection);
+      return connection.call(name, args, attachments);
     }
-    const shared = this.#shared.get(use);
-    if (shared !== undefined) return (await shared).call(name, args, attached);
+    const shared = this.#shared.get(kind);
+    if (shared !== undefined) return (await shared).call(name, args, attachments);
     const forget = () => {
-      if (this.#shared.get(use) === opened) this.#shared.delete(use);
+      if (this.#shared.get(kind) === opened) this.#shared.delete(kind);
     };
-    const opened = this.#open(use, forget);
-    if (use !== "own") this.#shared.set(use, opened);
+    const opened = this.#open(kind, forget);
+    if (kind !== "own") this.#shared.set(kind, opened);
     opened.catch(forget);
-    return (await opened).call(name, args, attached);
+    return (await opened).call(name, args, attachments);
   }
 
   /** Ends every line, and the calls on them; those to come dial anew. */
-  giveUp(error: DepositoError): void {
+  abortAll(error: DepositoError): void {
     this.#dialing.abort(error);
     this.#dialing = new AbortController();
     this.#shared.clear();
-    for (const line of this.#all) line.close(error);
+    for (const connection of this.#connections) connection.close(error);
   }
 
-  async #open(use: LineUse, forget: () => void): Promise<CallLine> {
+  async #open(kind: ConnectionKind, forget: () => void): Promise<CallConnection> {
     const { signal } = this.#dialing;
-    const { peer, directory, dial, clock } = this.#own;
+    const { peer, directory, dial, clock } = this.#options;
     const address = directory.peers().find(({ id }) => id === peer)?.address;
     if (address === undefined) throw new DepositoError("peer-unreachable", `no address is known for node ${peer}`);
     const dialed = await dial({ to: peer, address, purpose: "calls", signal });
@@ -174,55 +169,55 @@ export class PeerLines {
       dialed.close();
       throw signal.reason;
     }
-    const line = new CallLine({
+    const connection = new CallConnection({
       peer: `node ${peer}`,
-      line: dialed,
-      use,
+      connection: dialed,
+      kind,
       clock,
-      onFree: (free) => {
-        if (use !== "own") return;
-        const end = () => free.close(new DepositoError("peer-unreachable", "an idle line was closed"));
-        this.#idle.set(free, clock.after(idleMs, end));
+      onIdle: (idleConnection) => {
+        if (kind !== "own") return;
+        const end = () => idleConnection.close(new DepositoError("peer-unreachable", "an idle line was closed"));
+        this.#idle.set(idleConnection, clock.after(idleTimeoutMs, end));
       },
       onClosed: (closed) => {
-        this.#all.delete(closed);
+        this.#connections.delete(closed);
         this.#idle.get(closed)?.();
         this.#idle.delete(closed);
         forget();
       },
     });
-    this.#all.add(line);
-    return line;
+    this.#connections.add(connection);
+    return connection;
   }
 }
 
 /** What goes with the arguments of a call. */
-export interface Attached {
+export interface CallAttachments {
   readonly bytes?: EncodedFrame;
   /** What older nodes pass over. */
-  readonly besides?: unknown;
+  readonly extra?: unknown;
 }
 
-export interface AskOptions extends Attached {
+export interface CallOptions extends CallAttachments {
   readonly isLong?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Waits for the answer to a call: for a short time, or with `isLong` as long as the peer signals that it is working. */
-export async function answerTo(
+export async function awaitResponse(
   exchange: Exchange,
-  limitMs: number,
-  { isLong = false, signal }: AskOptions = {},
+  timeoutMs: number,
+  { isLong = false, signal }: CallOptions = {},
 ): Promise<Message> {
   const abort = () => exchange.abandon(signal?.reason);
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
   try {
-    return await exchange.within(limitMs, "does not answer", exchange.last, isLong);
+    return await exchange.withTimeout(timeoutMs, "does not answer", exchange.finalMessage, isLong);
   } finally {
     signal?.removeEventListener("abort", abort);
   }
 }
 
 const maxUnanswered = 2;
-const idleMs = 30_000;
+const idleTimeoutMs = 30_000;

@@ -8,7 +8,7 @@ import {
 } from "node:tls";
 import type { Clock } from "../base/clock.ts";
 import type { Address } from "../catalog/types.ts";
-import { lookUpOnce as lookup } from "./host-lookup.ts";
+import { singleFlightLookup as lookup } from "./host-lookup.ts";
 
 /**
  * Which connections between nodes are encrypted.
@@ -23,7 +23,7 @@ export const encryptionModes = ["auto", "on", "required", "off"] as const;
 export type PeerEncryption = (typeof encryptionModes)[number];
 
 /** The secrets for proofs of membership and for encryption. */
-export interface GroupSecrets {
+export interface ClusterSecrets {
   readonly secret: string;
   /** Accepted from peers, and not used for own proofs, so that the secret can be changed node by node. */
   readonly otherSecret?: string | undefined;
@@ -37,49 +37,49 @@ export interface GroupSecrets {
  */
 export class Encryption {
   readonly mode: PeerEncryption;
-  readonly #own: PresharedKey;
-  readonly #accepted: readonly PresharedKey[];
+  readonly #localKey: PresharedKey;
+  readonly #acceptedKeys: readonly PresharedKey[];
 
-  constructor({ secret, otherSecret, peerEncryption = "auto" }: GroupSecrets) {
+  constructor({ secret, otherSecret, peerEncryption = "auto" }: ClusterSecrets) {
     this.mode = peerEncryption;
-    this.#own = presharedKey(secret);
-    this.#accepted = otherSecret === undefined ? [this.#own] : [this.#own, presharedKey(otherSecret)];
+    this.#localKey = presharedKey(secret);
+    this.#acceptedKeys = otherSecret === undefined ? [this.#localKey] : [this.#localKey, presharedKey(otherSecret)];
   }
 
   /** Opens a connection; an encrypted one fails if the other side does not have the key. */
   connect({ host, port }: Address): Socket {
     if (this.mode === "off" || (this.mode === "auto" && isLoopback(host)))
       return connectPlainly({ host, port, lookup });
-    const pskCallback = () => this.#own;
+    const pskCallback = () => this.#localKey;
     return connectEncrypted({ host, port, lookup, secureContext, pskCallback, rejectUnauthorized: true });
   }
 
-  /** Accepts encrypted connections, and passes on those whose other side proves within `limitMs` that it has the key. */
-  accepting(onSocket: (socket: Socket) => void, clock: Clock, limitMs: number): (socket: Socket) => void {
+  /** Accepts encrypted connections, and passes on those whose other side proves within `timeoutMs` that it has the key. */
+  createAcceptor(onSocket: (socket: Socket) => void, clock: Clock, timeoutMs: number): (socket: Socket) => void {
     // By origin, because the encrypted connection has another socket. TLS has no time limit while single bytes arrive.
     const deadlines = new Map<string, () => void>();
     const pskCallback = (_socket: Socket, identity: string) =>
-      this.#accepted.find((key) => key.identity === identity)?.psk ?? null;
+      this.#acceptedKeys.find((key) => key.identity === identity)?.psk ?? null;
     const server = createEncryptedServer({ ...protocol, pskCallback }, (socket) => {
-      deadlines.get(originOf(socket))?.();
+      deadlines.get(connectionKeyOf(socket))?.();
       onSocket(socket);
     });
     return (socket) => {
-      const origin = originOf(socket);
-      const cancel = clock.after(limitMs, () => socket.destroy());
-      const end = () => {
+      const connectionKey = connectionKeyOf(socket);
+      const cancel = clock.after(timeoutMs, () => socket.destroy());
+      const clearDeadline = () => {
         cancel();
-        if (deadlines.get(origin) === end) deadlines.delete(origin);
+        if (deadlines.get(connectionKey) === clearDeadline) deadlines.delete(connectionKey);
       };
-      deadlines.set(origin, end);
-      socket.on("close", end);
+      deadlines.set(connectionKey, clearDeadline);
+      socket.on("close", clearDeadline);
       server.emit("connection", socket);
     };
   }
 }
 
 /** Identifies a connection, the same for an encrypted one and the socket below it. */
-export function originOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+export function connectionKeyOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }
 
@@ -90,21 +90,21 @@ export const firstEncryptedByte = 0x16;
  * Whether an encrypted connection failed because the other end answered in plain text, so it is no node of this
  * protocol.
  */
-export function isNotEncrypted(error: unknown): boolean {
-  return isOtherKey(error) && /wrong version number/.test(String(error));
+export function isPlaintextPeerError(error: unknown): boolean {
+  return isKeyMismatchError(error) && /wrong version number/.test(String(error));
 }
 
 /** Whether an encrypted connection failed because its two ends have different keys. */
-export function isOtherKey(error: unknown): boolean {
+export function isKeyMismatchError(error: unknown): boolean {
   return error instanceof Error && "code" in error && /^(ERR_SSL_|EPROTO$)/.test(String(error.code));
 }
 
 type PresharedKey = ReturnType<typeof presharedKey>;
 
 function presharedKey(secret: string) {
-  const derived = (what: string, bytes: number) =>
-    Buffer.from(hkdfSync("sha256", secret, "deposito-peer/1", what, bytes));
-  return { identity: derived("tls identity", 16).toString("hex"), psk: derived("tls key", 32) };
+  const derive = (label: string, bytes: number) =>
+    Buffer.from(hkdfSync("sha256", secret, "deposito-peer/1", label, bytes));
+  return { identity: derive("tls identity", 16).toString("hex"), psk: derive("tls key", 32) };
 }
 
 /** Whether only this machine is meant. */

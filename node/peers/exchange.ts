@@ -1,10 +1,10 @@
 import { Packr } from "msgpackr";
-import { type Clock, repeatedly } from "../base/clock.ts";
+import { type Clock, repeatEvery } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { Lane } from "./frame-queue.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "./frames.ts";
-import { unreachable } from "./handshake.ts";
-import type { Line } from "./line.ts";
+import { unreachableError } from "./handshake.ts";
+import type { PeerConnection } from "./line.ts";
 import { errorOfRefusal, type Refusal, refusalSchema } from "./refusal.ts";
 
 /** The first message of a call, and the last one of either side: u32 length of `args` in msgpack │ `args` │ `bytes`. */
@@ -13,9 +13,9 @@ export interface Message {
   readonly bytes: Buffer;
 }
 
-type Kind = "call" | "answer" | "refusal";
+type MessageType = "call" | "answer" | "refusal";
 
-export function encodeMessage(type: Kind, number: number, args: unknown, bytes: EncodedFrame = []): EncodedFrame {
+export function encodeMessage(type: MessageType, number, args: unknown, bytes: EncodedFrame = []): EncodedFrame {
   const packed = packr.pack(args ?? null);
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(packed.length);
@@ -41,7 +41,7 @@ export function unpack(bytes: Buffer): unknown {
 export interface ExchangeOptions {
   readonly number: number;
   readonly peer: string;
-  readonly line: Line;
+  readonly connection: PeerConnection;
   readonly clock: Clock;
   readonly onAbandoned: (error: Error) => void;
   /** How long the other side may give no sign and neither send nor take pieces; left out: the caller has its own limit. */
@@ -60,118 +60,125 @@ export interface ExchangeOptions {
  * the whole line.
  */
 export class Exchange {
-  readonly #own: ExchangeOptions;
-  readonly #last = Promise.withResolvers<Message>();
-  readonly #gone = new AbortController();
+  readonly #options: ExchangeOptions;
+  readonly #finalMessage = Promise.withResolvers<Message>();
+  readonly #aborter = new AbortController();
   /** The other side's last message. @throws {DepositoError} `peer-unreachable`, or what the peer refused with. */
-  readonly last = this.#last.promise;
+  readonly finalMessage = this.#finalMessage.promise;
   /** Aborted when the call has failed, and its answer is not needed any more. */
-  readonly gone: AbortSignal = this.#gone.signal;
+  readonly signal: AbortSignal = this.#aborter.signal;
   #pieces: Buffer[] = [];
-  #heldBytes = 0;
-  #isEnded = false;
+  #bufferedBytes = 0;
+  #hasPeerFinished = false;
   #failure: Error | undefined;
   #wake: () => void = () => {};
-  #onSign: () => void = () => {};
+  #onKeepAlive: () => void = () => {};
   /** Bytes of this call moved. */
-  #onMoved: () => void = () => {};
-  #movedMs = Number.NEGATIVE_INFINITY;
-  #isHeard = false;
-  #isAnswered = false;
+  #onProgress: () => void = () => {};
+  #lastProgressMs = Number.NEGATIVE_INFINITY;
+  #isDelivered = false;
+  #hasSentFinal = false;
   #interrupt: (error: Error) => void = () => {};
 
   constructor(options: ExchangeOptions) {
-    this.#own = options;
-    this.last.catch(() => undefined); // a failure is told to the next call that waits
+    this.#options = options;
+    this.finalMessage.catch(() => undefined); // a failure is told to the next call that waits
   }
 
   /** Whether the other side has sent its last message. */
-  get isEnded(): boolean {
-    return this.#isEnded;
+  get hasPeerFinished(): boolean {
+    return this.#hasPeerFinished;
   }
 
   /** Whether the other side has the whole call. */
-  get isHeard(): boolean {
-    return this.#isHeard;
+  get isDelivered(): boolean {
+    return this.#isDelivered;
   }
 
   /** Bytes of this call are moving: the other side is not silent. */
-  moved(): void {
-    const nowMs = this.#own.clock.monotonicMs();
-    if (nowMs - this.#movedMs < signEveryMs) return;
-    this.#movedMs = nowMs;
-    this.#onMoved();
+  noteProgress(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#lastProgressMs < keepAliveEveryMs) return;
+    this.#lastProgressMs = nowMs;
+    this.#onProgress();
   }
 
   /** Sends one piece; resolves once its bytes have left, and may be used again. */
   async send(...piece: EncodedFrame): Promise<void> {
-    this.#gone.signal.throwIfAborted();
-    this.#own.line.send(encodeFrame("piece", this.#own.number, ...piece), "bulk");
-    await this.#whileIdle(this.#own.line.written());
-    this.#gone.signal.throwIfAborted();
+    this.#aborter.signal.throwIfAborted();
+    this.#options.connection.send(encodeFrame("piece", this.#options.number, ...piece), "bulk");
+    await this.#withIdleTimeout(this.#options.connection.written());
+    this.#aborter.signal.throwIfAborted();
   }
 
   /** Sends this side's last message. */
   end(args: unknown, bytes?: EncodedFrame, lane: Lane = "urgent"): void {
-    this.#isAnswered = true;
-    this.#own.line.send(encodeMessage("answer", this.#own.number, args, bytes), lane);
+    this.#hasSentFinal = true;
+    this.#options.connection.send(encodeMessage("answer", this.#options.number, args, bytes), lane);
   }
 
   /**
-   * The pieces that the other side sends before its last message. @throws like `last`, after the pieces that have
+   * The pieces that the other side sends before its last message. @throws like `finalMessage`, after the pieces that have
    * arrived.
    */
   async *pieces(): AsyncGenerator<Buffer> {
     for (;;) {
       const piece = this.#pieces.shift();
       if (piece !== undefined) {
-        this.#heldBytes -= piece.length;
-        if (this.#heldBytes <= maxHeldBytes) this.#own.line.resume();
+        this.#bufferedBytes -= piece.length;
+        if (this.#bufferedBytes <= maxBufferedBytes) this.#options.connection.resume();
         yield piece;
       } else if (this.#failure !== undefined) throw this.#failure;
-      else if (this.#isEnded) return;
-      else await this.#whileIdle(new Promise<void>((resolve) => (this.#wake = resolve)));
+      else if (this.#hasPeerFinished) return;
+      else await this.#withIdleTimeout(new Promise<void>((resolve) => (this.#wake = resolve)));
     }
   }
 
-  async #whileIdle(promise: Promise<void>): Promise<void> {
-    const { idleMs, clock, peer } = this.#own;
+  async #withIdleTimeout(promise: Promise<void>): Promise<void> {
+    const { idleMs, clock, peer } = this.#options;
     if (idleMs === undefined) return await promise;
-    const silent = () => this.abandon(unreachable(peer, "is silent"));
-    let cancel = clock.after(idleMs, silent);
-    this.#onMoved = this.#onSign = () => {
+    const onTimeout = () => this.abandon(unreachableError(peer, "is silent"));
+    let cancel = clock.after(idleMs, onTimeout);
+    this.#onProgress = this.#onKeepAlive = () => {
       cancel();
-      cancel = clock.after(idleMs, silent);
+      cancel = clock.after(idleMs, onTimeout);
     };
     await promise.finally(() => {
       cancel();
-      this.#onMoved = this.#onSign = () => {};
+      this.#onProgress = this.#onKeepAlive = () => {};
     });
   }
 
   /** Shows the other side about once a second that this one is there; the result, or a failed call, ends that. */
-  giveSigns(): () => void {
-    const { clock, line, number } = this.#own;
-    const end = repeatedly(clock, signEveryMs, () =>
-      line.send(encodeFrame("working", number, ...(this.#isAnswered ? [answerIsReady] : [])), "urgent"),
+  startKeepAlive(): () => void {
+    const { clock, connection, number } = this.#options;
+    const end = repeatEvery(clock, keepAliveEveryMs, () =>
+      connection.send(encodeFrame("working", number, ...(this.#hasSentFinal ? [responseReadyFlag] : [])), "urgent"),
     );
-    this.gone.addEventListener("abort", end, { once: true });
+    this.signal.addEventListener("abort", end, { once: true });
     return end;
   }
 
   /**
-   * The result of `promise`, unless the call fails first. It is abandoned after `limitMs`, which begin anew while bytes of the call
-   * move, and with each frame if `doSignsCount`. One at a time.
+   * The result of `promise`, unless the call fails first. It is abandoned after `timeoutMs`, which begin anew while bytes of the call
+   * move, and with each frame if `resetOnKeepAlive`. One at a time.
    */
-  async within<T>(limitMs: number, what: string, promise: Promise<T>, doSignsCount = false): Promise<T> {
+  async withTimeout<T>(
+    timeoutMs: number,
+    timeoutReason: string,
+    promise: Promise<T>,
+    resetOnKeepAlive = false,
+  ): Promise<T> {
     let cancel: () => void = () => {};
-    const watch = () => {
+    const resetTimer = () => {
       cancel();
-      cancel = this.#own.clock.after(limitMs, () => this.abandon(unreachable(this.#own.peer, what)));
+      cancel = this.#options.clock.after(timeoutMs, () =>
+        this.abandon(unreachableError(this.#options.peer, timeoutReason)),
+      );
     };
-    watch();
-    this.#onMoved = watch;
-    if (doSignsCount) this.#onSign = watch;
+    resetTimer();
+    this.#onProgress = resetTimer;
+    if (resetOnKeepAlive) this.#onKeepAlive = resetTimer;
     try {
       return await new Promise<T>((resolve, reject) => {
         this.#interrupt = reject;
@@ -180,66 +187,66 @@ export class Exchange {
       });
     } finally {
       cancel();
-      this.#onMoved = this.#onSign = () => {};
+      this.#onProgress = this.#onKeepAlive = () => {};
     }
   }
 
   /** Handles a frame with this call's number. */
   receive({ type, payload }: Frame): void {
-    this.#isHeard = true;
-    this.#onSign();
+    this.#isDelivered = true;
+    this.#onKeepAlive();
     switch (type) {
       case frameTypes.working:
-        return payload.length > 0 ? this.#onMoved() : undefined;
+        return payload.length > 0 ? this.#onProgress() : undefined;
       case frameTypes.piece:
         this.#pieces.push(payload);
-        this.#heldBytes += payload.length;
-        if (this.#heldBytes > maxHeldBytes) this.#own.line.pause();
+        this.#bufferedBytes += payload.length;
+        if (this.#bufferedBytes > maxBufferedBytes) this.#options.connection.pause();
         return this.#wake();
       case frameTypes.answer: {
         const message = decodeMessage(payload);
         if (message === undefined)
-          return this.fail(new DepositoError("peer-refused", `${this.#own.peer} sent no answer`));
-        this.#isEnded = true;
-        this.#own.line.resume(); // others may use it from now on
-        this.#last.resolve(message);
+          return this.fail(new DepositoError("peer-refused", `${this.#options.peer} sent no answer`));
+        this.#hasPeerFinished = true;
+        this.#options.connection.resume(); // others may use it from now on
+        this.#finalMessage.resolve(message);
         return this.#wake();
       }
       case frameTypes.refusal: {
-        this.#isEnded = true;
+        this.#hasPeerFinished = true;
         const refusal = refusalSchema.safeParse(decodeMessage(payload)?.args).data;
-        return this.fail(errorOfRefusal(this.#own.peer, refusal ?? { code: "", detail: "" }));
+        return this.fail(errorOfRefusal(this.#options.peer, refusal ?? { code: "", detail: "" }));
       }
     }
   }
 
   /** Refuses the call. */
   refuse(refusal: Refusal): void {
-    this.#own.line.send(encodeMessage("refusal", this.#own.number, refusal), "urgent");
+    this.#options.connection.send(encodeMessage("refusal", this.#options.number, refusal), "urgent");
   }
 
   /** Ends the call on this side, because its result is not needed any more. */
   abandon(error: Error): void {
     this.#pieces = [];
-    if (this.#heldBytes > maxHeldBytes) this.#own.line.resume();
-    this.#heldBytes = 0;
-    if (this.#failure !== undefined || this.#isEnded) return;
+    if (this.#bufferedBytes > maxBufferedBytes) this.#options.connection.resume();
+    this.#bufferedBytes = 0;
+    if (this.#failure !== undefined || this.#hasPeerFinished) return;
     this.fail(error);
-    this.#own.onAbandoned(error);
+    this.#options.onAbandoned(error);
   }
 
   fail(error: Error): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    this.#gone.abort(error);
-    this.#last.reject(error);
+    this.#aborter.abort(error);
+    this.#finalMessage.reject(error);
     this.#interrupt(error);
     this.#wake();
   }
 }
 
 const packr = new Packr({ useRecords: false });
-export const signEveryMs = 1_000;
-const answerIsReady = Buffer.of(1);
+export const keepAliveEveryMs = 1_000;
+const responseReadyFlag = Buffer.of(1);
 /** The most bytes of pieces that wait to be taken. */
-const maxHeldBytes = 512 * 1024;
+const maxBufferedBytes = 512 * 1024;

@@ -1,20 +1,20 @@
 import type { Duplex } from "node:stream";
-import { sizeOfAll } from "../base/chunks.ts";
+import { totalLength } from "../base/chunks.ts";
 import { invariant } from "../base/invariant.ts";
-import { type EncodedFrame, encodeFrame, inParts } from "./frames.ts";
-import type { LinkWindow } from "./link-window.ts";
+import { type EncodedFrame, encodeFrame, splitFrame } from "./frames.ts";
+import type { SendWindow } from "./link-window.ts";
 
 export interface FrameQueueOptions {
   /** `offer` refuses a frame behind more waiting bytes than this; `add` needs no bound. */
   readonly maxQueuedBytes?: number | undefined;
   /** How much bulk may be under way, where the other end answers pings; left out: as much as the kernel takes. */
-  readonly window?: LinkWindow | undefined;
+  readonly window?: SendWindow | undefined;
   /** Whether the other end puts frames together that come in parts. */
-  readonly takesParts?: boolean | undefined;
+  readonly supportsParts?: boolean | undefined;
   /** `written` is never called, so writes need no callback, which costs a tick each. */
   readonly isFireAndForget?: boolean | undefined;
   /** The kernel has taken more, after what was added had to wait for it. */
-  readonly onLeft?: (() => void) | undefined;
+  readonly onDrain?: (() => void) | undefined;
 }
 
 /**
@@ -29,65 +29,65 @@ export interface FrameQueueOptions {
 export class FrameQueue {
   readonly #socket: Duplex;
   readonly #options: FrameQueueOptions;
-  readonly #lanes: Readonly<Record<Lane, Waiting>> = {
+  readonly #lanes: Readonly<Record<Lane, LaneQueue>> = {
     urgent: { frames: [], sizeBytes: 0 },
     bulk: { frames: [], sizeBytes: 0 },
   };
   /** The rest of a frame that has begun to leave. */
-  #begun: readonly Uint8Array[] = [];
+  #partialFrame: readonly Uint8Array[] = [];
   /** A flush is due in this turn, or once the socket has written what it got. */
   #isFlushDue = false;
-  #isAsking = false;
-  #isGone: boolean;
+  #isPingRequested = false;
+  #isClosed: boolean;
   readonly #onWritten: (() => void)[] = [];
   readonly #onWrite: (() => void) | undefined;
 
   constructor(socket: Duplex, options: FrameQueueOptions = {}) {
     this.#socket = socket;
     this.#options = options;
-    this.#onWrite = options.isFireAndForget === true ? undefined : () => this.#tellWritten();
+    this.#onWrite = options.isFireAndForget === true ? undefined : () => this.#notifyWritten();
     // Read when the event comes, because repeated writes would delay it.
-    this.#isGone = socket.closed;
+    this.#isClosed = socket.closed;
     socket.on("close", () => {
-      this.#isGone = true;
-      this.#tellWritten();
+      this.#isClosed = true;
+      this.#notifyWritten();
     });
   }
 
   /** Bytes that the kernel has not taken yet. */
   get queuedBytes(): number {
-    return this.#lanes.bulk.sizeBytes + this.#bytesBefore("urgent");
+    return this.#lanes.bulk.sizeBytes + this.#bytesAhead("urgent");
   }
 
   /** False when the frame was refused. A frame larger than the bound is taken when nothing waits before it. */
   offer(frame: EncodedFrame, lane: Lane): boolean {
     if (!this.#socket.writable) return false;
-    const beforeBytes = lane === "urgent" ? this.#bytesBefore(lane) : this.queuedBytes;
-    if (beforeBytes > 0 && beforeBytes + sizeOfAll(frame) > (this.#options.maxQueuedBytes ?? 0)) return false;
+    const aheadBytes = lane === "urgent" ? this.#bytesAhead(lane) : this.queuedBytes;
+    if (aheadBytes > 0 && aheadBytes + totalLength(frame) > (this.#options.maxQueuedBytes ?? 0)) return false;
     this.add(frame, lane);
     return true;
   }
 
   /** Queues the frame without a bound; for the few that distinguish a slow connection from a dead one. */
   add(frame: EncodedFrame, lane: Lane): void {
-    const waiting = this.#lanes[lane];
-    const isCut = lane === "bulk" && this.#options.takesParts === true;
-    for (const each of isCut ? inParts(frame) : [frame]) {
-      waiting.frames.push(each);
-      waiting.sizeBytes += sizeOfAll(each);
+    const queue = this.#lanes[lane];
+    const shouldSplit = lane === "bulk" && this.#options.supportsParts === true;
+    for (const part of shouldSplit ? splitFrame(frame) : [frame]) {
+      queue.frames.push(part);
+      queue.sizeBytes += totalLength(part);
     }
     this.#flushSoon();
   }
 
   /** Asks the other end for a sign, behind what leaves next. */
   ping(): void {
-    this.#isAsking = true;
+    this.#isPingRequested = true;
     this.#flushSoon();
   }
 
   /** The oldest ping was answered: more may leave. */
-  ponged(): void {
-    this.#options.window?.ponged();
+  onPong(): void {
+    this.#options.window?.onPong();
     if (this.#lanes.bulk.frames.length > 0) this.#flushSoon();
   }
 
@@ -96,18 +96,18 @@ export class FrameQueue {
     invariant(this.#onWrite !== undefined, () => "this queue does not track its writes");
     return new Promise((resolve) => {
       this.#onWritten.push(resolve);
-      this.#tellWritten();
+      this.#notifyWritten();
     });
   }
 
-  #tellWritten(): void {
+  #notifyWritten(): void {
     if (this.#onWritten.length === 0) return;
-    if (!this.#isGone && (this.#socket.destroyed || this.#isFlushDue || this.queuedBytes > 0)) return;
+    if (!this.#isClosed && (this.#socket.destroyed || this.#isFlushDue || this.queuedBytes > 0)) return;
     for (const resolve of this.#onWritten.splice(0)) resolve();
   }
 
-  #bytesBefore(lane: Lane): number {
-    return this.#lanes[lane].sizeBytes + sizeOfAll(this.#begun) + this.#socket.writableLength;
+  #bytesAhead(lane: Lane): number {
+    return this.#lanes[lane].sizeBytes + totalLength(this.#partialFrame) + this.#socket.writableLength;
   }
 
   #flushSoon(): void {
@@ -121,32 +121,32 @@ export class FrameQueue {
     if (!this.#socket.writable) return;
     const { urgent, bulk } = this.#lanes;
     const { window } = this.#options;
-    const taken = [...this.#begun];
-    const urgentBytes = sizeOfAll(taken) + take(urgent, handOverBytes - sizeOfAll(taken), taken);
-    const roomBytes = Math.min(handOverBytes - urgentBytes, window?.roomBytes ?? handOverBytes);
-    const sizeBytes = urgentBytes + take(bulk, roomBytes, taken);
-    const parts = sizeBytes > handOverBytes ? firstOf(taken, handOverBytes) : taken;
-    this.#begun = sizeBytes > handOverBytes ? taken : [];
-    window?.sent(sizeOfAll(parts));
-    if (this.#begun.length === 0 && (this.#isAsking || window?.isPingDue === true)) {
-      this.#isAsking = false;
-      window?.pinged();
+    const taken = [...this.#partialFrame];
+    const urgentBytes = totalLength(taken) + dequeueFrames(urgent, maxWriteBytes - totalLength(taken), taken);
+    const budgetBytes = Math.min(maxWriteBytes - urgentBytes, window?.availableBytes ?? maxWriteBytes);
+    const sizeBytes = urgentBytes + dequeueFrames(bulk, budgetBytes, taken);
+    const parts = sizeBytes > maxWriteBytes ? takeFirstBytes(taken, maxWriteBytes) : taken;
+    this.#partialFrame = sizeBytes > maxWriteBytes ? taken : [];
+    window?.onSent(totalLength(parts));
+    if (this.#partialFrame.length === 0 && (this.#isPingRequested || window?.isPingDue === true)) {
+      this.#isPingRequested = false;
+      window?.onPing();
       parts.push(...encodeFrame("ping", 0));
     }
     if (parts.length > 0) this.#write(parts);
-    const mayGoOn = bulk.frames.length > 0 && (window === undefined || window.roomBytes > 0);
-    if (this.#begun.length === 0 && urgent.frames.length === 0 && !mayGoOn) return;
+    const canSendMore = bulk.frames.length > 0 && (window === undefined || window.availableBytes > 0);
+    if (this.#partialFrame.length === 0 && urgent.frames.length === 0 && !canSendMore) return;
     if (!this.#socket.writableNeedDrain) return this.#flushSoon();
     this.#isFlushDue = true;
     this.#socket.once("drain", () => {
-      this.#options.onLeft?.();
+      this.#options.onDrain?.();
       this.#flush();
     });
   }
 
   #write(parts: readonly Uint8Array[]): void {
-    const sizeBytes = sizeOfAll(parts);
-    if (sizeBytes <= joinUpToBytes) {
+    const sizeBytes = totalLength(parts);
+    if (sizeBytes <= maxConcatBytes) {
       this.#socket.write(parts.length === 1 ? parts[0] : Buffer.concat(parts, sizeBytes), this.#onWrite);
       return;
     }
@@ -159,43 +159,43 @@ export class FrameQueue {
 
 export type Lane = "urgent" | "bulk";
 
-type Waiting = { frames: EncodedFrame[]; sizeBytes: number };
+type LaneQueue = { frames: EncodedFrame[]; sizeBytes: number };
 
 /** Moves frames into `parts` until these are about `maxBytes`; one at least while there is room at all. */
-function take(waiting: Waiting, maxBytes: number, parts: Uint8Array[]): number {
+function dequeueFrames(queue: LaneQueue, maxBytes: number, parts: Uint8Array[]): number {
   let count = 0;
   let takenBytes = 0;
-  for (const frame of waiting.frames) {
+  for (const frame of queue.frames) {
     if (takenBytes >= maxBytes) break;
     for (const part of frame) parts.push(part);
-    takenBytes += sizeOfAll(frame);
+    takenBytes += totalLength(frame);
     count += 1;
   }
-  waiting.frames.splice(0, count);
-  waiting.sizeBytes -= takenBytes;
+  queue.frames.splice(0, count);
+  queue.sizeBytes -= takenBytes;
   return takenBytes;
 }
 
 /** Takes the first `sizeBytes` bytes out of `chunks`, which have more. */
-function firstOf(chunks: Uint8Array[], sizeBytes: number): Uint8Array[] {
+function takeFirstBytes(chunks: Uint8Array[], sizeBytes: number): Uint8Array[] {
   const first: Uint8Array[] = [];
-  let leftBytes = sizeBytes;
+  let remainingBytes = sizeBytes;
   let count = 0;
   for (const chunk of chunks) {
-    if (chunk.length > leftBytes) break;
+    if (chunk.length > remainingBytes) break;
     first.push(chunk);
-    leftBytes -= chunk.length;
+    remainingBytes -= chunk.length;
     count += 1;
   }
   chunks.splice(0, count);
   const [cut] = chunks;
-  if (cut === undefined || leftBytes === 0) return first;
-  first.push(cut.subarray(0, leftBytes));
-  chunks[0] = cut.subarray(leftBytes);
+  if (cut === undefined || remainingBytes === 0) return first;
+  first.push(cut.subarray(0, remainingBytes));
+  chunks[0] = cut.subarray(remainingBytes);
   return first;
 }
 
 /** Up to here one copy is cheaper than a vector of many parts. */
-const joinUpToBytes = 64 * 1024;
+const maxConcatBytes = 64 * 1024;
 /** More than a socket's high-water mark, so that it tells when it has written that much. */
-const handOverBytes = 256 * 1024;
+const maxWriteBytes = 256 * 1024;

@@ -1,6 +1,6 @@
-import { cutTo, sizeOfAll } from "../base/chunks.ts";
+import { splitChunks, totalLength } from "../base/chunks.ts";
 import { invariant } from "../base/invariant.ts";
-import { joined } from "../base/passing-bytes.ts";
+import { concatAndFree } from "../base/passing-bytes.ts";
 
 /**
  * What a connection between nodes carries once its two ends have proved themselves (`handshake.ts`):
@@ -41,14 +41,14 @@ export type EncodedFrame = readonly Uint8Array[];
 /** The largest frame, its length field not counted. */
 export const maxFrameBytes = 16 * 1024 * 1024;
 const lengthBytes = 4;
-const headBytes = 5;
+const typeAndNumberBytes = 5;
 /** What stands before a payload. */
-export const frameHeadBytes = lengthBytes + headBytes;
+export const frameHeaderBytes = lengthBytes + typeAndNumberBytes;
 
-export function encodeFrame(type: keyof typeof frameTypes, number: number, ...payload: EncodedFrame): EncodedFrame {
-  const sizeBytes = headBytes + sizeOfAll(payload);
+export function encodeFrame(type: keyof typeof frameTypes, number, ...payload: EncodedFrame): EncodedFrame {
+  const sizeBytes = typeAndNumberBytes + totalLength(payload);
   invariant(sizeBytes <= maxFrameBytes, () => `a frame of type ${type} with ${sizeBytes} bytes`);
-  const head = Buffer.allocUnsafe(lengthBytes + headBytes);
+  const head = Buffer.allocUnsafe(lengthBytes + typeAndNumberBytes);
   head.writeUInt32BE(sizeBytes, 0);
   head.writeUInt8(frameTypes[type], 4);
   head.writeUInt32BE(number, 5);
@@ -56,9 +56,9 @@ export function encodeFrame(type: keyof typeof frameTypes, number: number, ...pa
 }
 
 /** The frame in parts that a slow link carries quickly, each a frame of its own; a small one as it is. */
-export function inParts(frame: EncodedFrame): readonly EncodedFrame[] {
-  if (sizeOfAll(frame) <= partBytes) return [frame];
-  return cutTo(partBytes, frame).map((part) => encodeFrame("part", 0, ...part));
+export function splitFrame(frame: EncodedFrame): readonly EncodedFrame[] {
+  if (totalLength(frame) <= partBytes) return [frame];
+  return splitChunks(partBytes, frame).map((part) => encodeFrame("part", 0, ...part));
 }
 
 const partBytes = 16 * 1024;
@@ -69,13 +69,13 @@ export class FrameDecoder {
   #sizeBytes = 0;
   #isMalformed = false;
   /** Puts together what comes in parts, which are a byte stream of their own. */
-  #ofParts: FrameDecoder | undefined;
+  #partsDecoder: FrameDecoder | undefined;
 
   /** The call of a frame of which a part has arrived; 0 where that is not known. */
-  get arriving(): number | undefined {
-    if (this.#sizeBytes === 0) return this.#ofParts?.arriving;
+  get partialFrameNumber(): number | undefined {
+    if (this.#sizeBytes === 0) return this.#partsDecoder?.partialFrameNumber;
     const [first] = this.#chunks;
-    return first !== undefined && first.length >= lengthBytes + headBytes ? first.readUInt32BE(5) : 0;
+    return first !== undefined && first.length >= lengthBytes + typeAndNumberBytes ? first.readUInt32BE(5) : 0;
   }
 
   /** The frames that the chunk completed, in order; after them the connection must be closed if it is `malformed`. */
@@ -86,16 +86,16 @@ export class FrameDecoder {
     this.#sizeBytes += chunk.length;
     while (!this.#isMalformed && this.#sizeBytes >= lengthBytes) {
       const length = this.#peekLength();
-      this.#isMalformed = length < headBytes || length > maxFrameBytes;
+      this.#isMalformed = length < typeAndNumberBytes || length > maxFrameBytes;
       if (this.#isMalformed || this.#sizeBytes < lengthBytes + length) break;
       const bytes = this.#take(lengthBytes + length);
       const frame = { type: bytes.readUInt8(4), number: bytes.readUInt32BE(5), payload: bytes.subarray(9) };
       if (frame.type !== frameTypes.part) frames.push(frame);
       else {
-        this.#ofParts ??= new FrameDecoder();
-        const whole = this.#ofParts.push(frame.payload);
-        frames.push(...whole.frames);
-        this.#isMalformed = whole.malformed;
+        this.#partsDecoder ??= new FrameDecoder();
+        const reassembled = this.#partsDecoder.push(frame.payload);
+        frames.push(...reassembled.frames);
+        this.#isMalformed = reassembled.malformed;
       }
     }
     return { frames, malformed: this.#isMalformed };
@@ -120,6 +120,6 @@ export class FrameDecoder {
     const surplusBytes = this.#sizeBytes;
     const parts = [...this.#chunks.slice(0, -1), last.subarray(0, last.length - surplusBytes)];
     this.#chunks = surplusBytes > 0 ? [last.subarray(last.length - surplusBytes)] : [];
-    return parts.length === 1 ? (parts[0] as Buffer) : joined(parts, sizeBytes);
+    return parts.length === 1 ? (parts[0] as Buffer) : concatAndFree(parts, sizeBytes);
   }
 }

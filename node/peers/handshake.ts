@@ -2,15 +2,15 @@ import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { z } from "zod";
-import { addressText } from "../base/addresses.ts";
+import { formatAddress } from "../base/addresses.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type NodeId, parseClusterId, parseIncarnation, parseNodeId } from "../base/ids.ts";
-import { parsed } from "../base/parsed.ts";
+import { idSchema } from "../base/parsed.ts";
 import type { Address } from "../catalog/types.ts";
-import { Encryption, type GroupSecrets, isNotEncrypted, isOtherKey } from "./encryption.ts";
-import { type Caller, Membership, type Places, proofBytes } from "./membership.ts";
-import { errorOfRefusal, isNewRefusal, otherSecret, type Refusal, refusalSchema } from "./refusal.ts";
+import { type ClusterSecrets, Encryption, isKeyMismatchError, isPlaintextPeerError } from "./encryption.ts";
+import { type AddressBook, type Caller, PeerAuthenticator, proofBytes } from "./membership.ts";
+import { errorOfRefusal, isUnknownRefusal, type Refusal, refusalSchema, secretMismatchError } from "./refusal.ts";
 import type { PeerDirectory } from "./types.ts";
 
 /**
@@ -29,17 +29,17 @@ import type { PeerDirectory } from "./types.ts";
 export const wireVersion = 3;
 
 /** Whether the other end of a connection in this `version` puts frames together that come in parts. */
-export function takesParts(version: number): boolean {
+export function supportsParts(version: number): boolean {
   return version >= 2;
 }
 
 /** Whether the other end of a connection in this `version` understands a status update. */
-export function takesStatusUpdates(version: number): boolean {
+export function supportsStatusUpdates(version: number): boolean {
   return version >= 3;
 }
 
 /** A connection whose two ends have authenticated each other. */
-export interface Connection {
+export interface AuthenticatedSocket {
   readonly socket: Duplex;
   /** The highest version that both ends speak. */
   readonly version: number;
@@ -49,18 +49,24 @@ export interface Connection {
 export type Purpose = z.output<typeof purposes>;
 const purposes = z.enum(["hello", "calls", "stream"]);
 
-export type Handshake = ReturnType<typeof handshakeOf>;
+export type HandshakeContext = ReturnType<typeof createHandshakeContext>;
 
 /** What a node needs for its handshakes, each of which may take `handshakeMs` from dialing to the last proof. */
-export function handshakeOf(
-  options: GroupSecrets & { readonly directory: PeerDirectory & Partial<Places>; readonly clock: Clock },
+export function createHandshakeContext(
+  options: ClusterSecrets & { readonly directory: PeerDirectory & Partial<AddressBook>; readonly clock: Clock },
   handshakeMs: number,
 ) {
   const { directory, clock } = options;
-  return { directory, clock, handshakeMs, membership: new Membership(options), encryption: new Encryption(options) };
+  return {
+    directory,
+    clock,
+    handshakeMs,
+    membership: new PeerAuthenticator(options),
+    encryption: new Encryption(options),
+  };
 }
 
-export interface Dialed {
+export interface DialTarget {
   /** Undefined while only the address is known. */
   readonly to: NodeId | undefined;
   readonly address: Address;
@@ -72,10 +78,14 @@ export interface Dialed {
  * Opens a connection.
  * @throws {DepositoError} `peer-unreachable`, the socket's error as its cause; `not-a-member` when one side refused the other.
  */
-export async function dial(own: Handshake, { to, address, purpose, signal }: Dialed): Promise<Connection> {
-  const { directory, membership, encryption, clock } = own;
-  const name = nameOf(to, address);
-  const notProved = () => new DepositoError("not-a-member", `what answered in place of ${name} did not prove to be it`);
+export async function dial(
+  context: HandshakeContext,
+  { to, address, purpose, signal }: DialTarget,
+): Promise<AuthenticatedSocket> {
+  const { directory, membership, encryption, clock } = context;
+  const name = describePeer(to, address);
+  const authenticationError = () =>
+    new DepositoError("not-a-member", `what answered in place of ${name} did not prove to be it`);
   signal.throwIfAborted();
   const socket = encryption.connect(address);
   const abort = () => socket.destroy(signal.reason);
@@ -84,42 +94,45 @@ export async function dial(own: Handshake, { to, address, purpose, signal }: Dia
   // The operating system accepts connections even for a busy node, so silence here means that it cannot be reached. That a
   // name server is slow says nothing of the node.
   socket.once("connectionAttempt", () => {
-    cancelDeadline = clock.after(connectMs, () => socket.destroy(new Error(noConnection)));
+    cancelDeadline = clock.after(connectTimeoutMs, () => socket.destroy(new Error(connectTimeoutMessage)));
   });
   socket.once("connect", () => cancelDeadline());
   try {
-    return await shakeHands(own, socket, async () => {
+    return await runHandshake(context, socket, async () => {
       const { nodeId, incarnation, clusterId } = directory.self;
-      const who = { nodeId, incarnation, clusterId, to };
+      const identity = { nodeId, incarnation, clusterId, to };
       const greeting = JSON.stringify({
         version: wireVersion,
         purpose,
-        ...who,
-        places: directory.places?.(),
+        ...identity,
+        places: directory.announcedAddresses?.(),
         nonce: newNonce(),
       });
-      const greeted = membership.prove(["dial", greeting]);
-      send(socket, greeted, greeting);
+      const greetingProof = membership.prove(["dial", greeting]);
+      send(socket, greetingProof, greeting);
       const { proof, text, json } = await receive(socket);
-      if (proof === noProof) throw otherProtocol(name);
+      if (proof === noProof) throw protocolMismatchError(name);
       const refused = refusedSchema.safeParse(json).data?.refused;
       // A refusal is not authenticated, so only codes are taken that cannot do harm: not, for example, that a blob is gone.
-      if (refused !== undefined && isNewRefusal(refused))
-        throw unreachable(name, `it answered ${refused.code}: ${refused.detail}`);
-      if (refused !== undefined) throw refusals.has(refused.code) ? errorOfRefusal(name, refused) : notProved();
+      if (refused !== undefined && isUnknownRefusal(refused))
+        throw unreachableError(name, `it answered ${refused.code}: ${refused.detail}`);
+      if (refused !== undefined)
+        throw harmlessRefusalCodes.has(refused.code) ? errorOfRefusal(name, refused) : authenticationError();
       const welcome = welcomeSchema.safeParse(json).data;
-      if (welcome === undefined || !membership.verify(["accept", text, hex(greeted)], proof)) throw notProved();
-      if (to !== undefined && (welcome.nodeId !== to || !directory.admits(to, welcome.incarnation))) throw notProved();
+      if (welcome === undefined || !membership.verify(["accept", text, hex(greetingProof)], proof))
+        throw authenticationError();
+      if (to !== undefined && (welcome.nodeId !== to || !directory.isMember(to, welcome.incarnation)))
+        throw authenticationError();
       send(socket, membership.prove(["dialed", hex(proof)]), "");
-      if (to !== undefined) directory.learned?.(to, welcome.places);
+      if (to !== undefined) directory.learnAddresses?.(to, welcome.places);
       return { socket, version: Math.min(wireVersion, welcome.version) };
     });
   } catch (error) {
-    if (to !== undefined && !signal.aborted) directory.missed(to, address);
+    if (to !== undefined && !signal.aborted) directory.reportUnreachable(to, address);
     if (error instanceof DepositoError) throw error;
-    if (isNotEncrypted(error)) throw otherProtocol(name, error);
-    if (isOtherKey(error)) throw otherSecret(`${name} does not take this node's key`, error);
-    throw unreachable(name, error);
+    if (isPlaintextPeerError(error)) throw protocolMismatchError(name, error);
+    if (isKeyMismatchError(error)) throw secretMismatchError(`${name} does not take this node's key`, error);
+    throw unreachableError(name, error);
   } finally {
     cancelDeadline();
     signal.removeEventListener("abort", abort);
@@ -131,38 +144,38 @@ export async function dial(own: Handshake, { to, address, purpose, signal }: Dia
  * @throws the reason of a refusal; the connection is closed then.
  */
 export async function accept(
-  own: Handshake,
+  context: HandshakeContext,
   socket: Socket,
   admit: (caller: Caller, purpose: Purpose) => Refusal | undefined,
 ): Promise<{ readonly caller: Caller; readonly purpose: Purpose }> {
-  const { directory, membership } = own;
-  return await shakeHands(own, socket, async () => {
+  const { directory, membership } = context;
+  return await runHandshake(context, socket, async () => {
     const { proof, text, json } = await receive(socket);
     const greeting = membership.verify(["dial", text], proof) ? greetingSchema.safeParse(json).data : undefined;
     if (greeting === undefined)
       throw refuse(socket, { code: "unauthenticated", detail: "only members of the group are answered on this port" });
-    const { purpose: asked, version, places, ...caller } = greeting;
-    const purpose = purposes.safeParse(asked).data;
+    const { purpose: requestedPurpose, version, places, ...caller } = greeting;
+    const purpose = purposes.safeParse(requestedPurpose).data;
     if (purpose === undefined) {
-      const detail = `this node is of a release without connections for ${JSON.stringify(asked)}`;
+      const detail = `this node is of a release without connections for ${JSON.stringify(requestedPurpose)}`;
       throw refuse(socket, { code: "invalid-request", detail });
     }
     const refusal = admit(caller, purpose);
     if (refusal !== undefined) throw refuse(socket, refusal);
     const { nodeId, incarnation } = directory.self;
-    const spoken = Math.min(wireVersion, version);
+    const agreedVersion = Math.min(wireVersion, version);
     const welcome = JSON.stringify({
-      version: spoken,
+      version: agreedVersion,
       nodeId,
       incarnation,
-      places: directory.places?.(),
+      places: directory.announcedAddresses?.(),
       nonce: newNonce(),
     });
-    const welcomed = membership.prove(["accept", welcome, hex(proof)]);
-    send(socket, welcomed, welcome);
-    if (!membership.verify(["dialed", hex(welcomed)], (await receive(socket)).proof))
+    const welcomeProof = membership.prove(["accept", welcome, hex(proof)]);
+    send(socket, welcomeProof, welcome);
+    if (!membership.verify(["dialed", hex(welcomeProof)], (await receive(socket)).proof))
       throw new Error(`node ${caller.nodeId} did not prove itself`);
-    if (directory.admits(caller.nodeId, caller.incarnation)) directory.learned?.(caller.nodeId, places);
+    if (directory.isMember(caller.nodeId, caller.incarnation)) directory.learnAddresses?.(caller.nodeId, places);
     return { caller, purpose };
   });
 }
@@ -174,7 +187,7 @@ export function refuse(socket: Socket, refused: Refusal): Error {
   return new Error(`refused: ${refused.detail}`);
 }
 
-function otherProtocol(name: string, cause?: unknown): DepositoError {
+function protocolMismatchError(name: string, cause?: unknown): DepositoError {
   const causes =
     "is it still 0.1.0, from which all nodes are upgraded at once, or is this the port of another program?";
   return new DepositoError("not-a-member", `${name} does not speak this release's protocol (${causes})`, { cause });
@@ -187,7 +200,7 @@ export function socketErrorCode(error: unknown): string | undefined {
 }
 
 /** A connection that failed, as the error that says so. */
-export function unreachable(name: string, cause: unknown): DepositoError {
+export function unreachableError(name: string, cause: unknown): DepositoError {
   return new DepositoError("peer-unreachable", `${name}: ${reasonOf(cause)}`, { cause });
 }
 
@@ -197,18 +210,22 @@ function reasonOf(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause);
 }
 
-export function nameOf(node: NodeId | undefined, address: Address): string {
-  return node === undefined ? addressText(address) : `node ${node}`;
+export function describePeer(node: NodeId | undefined, address: Address): string {
+  return node === undefined ? formatAddress(address) : `node ${node}`;
 }
 
 /** What both ends do with their socket until the other one has proved itself. */
-async function shakeHands<T>({ clock, handshakeMs }: Handshake, socket: Socket, work: () => Promise<T>): Promise<T> {
+async function runHandshake<T>(
+  { clock, handshakeMs }: HandshakeContext,
+  socket: Socket,
+  work: () => Promise<T>,
+): Promise<T> {
   // It may fail at any time from here on; without a listener that would end the process.
   socket.on("error", () => undefined);
   socket.setNoDelay(true);
   socket.setKeepAlive(true, keepAliveMs);
   const cancelDeadline = clock.after(handshakeMs, () =>
-    socket.destroy(new Error(socket.connecting ? noConnection : "the handshake takes too long")),
+    socket.destroy(new Error(socket.connecting ? connectTimeoutMessage : "the handshake takes too long")),
   );
   try {
     return await work();
@@ -231,17 +248,17 @@ function send(socket: Socket, proof: Uint8Array, text: string): void {
 async function receive(
   socket: Socket,
 ): Promise<{ readonly proof: Buffer; readonly text: string; readonly json: unknown }> {
-  const length = (await take(socket, 4)).readUInt32BE(0);
+  const length = (await readExactly(socket, 4)).readUInt32BE(0);
   if (length < proofBytes || length > maxMessageBytes) return { proof: noProof, text: "", json: undefined };
-  const bytes = await take(socket, length);
+  const bytes = await readExactly(socket, length);
   const text = bytes.toString("utf8", proofBytes);
   return { proof: bytes.subarray(0, proofBytes), text, json: parseJson(text) };
 }
 
 /** The next `count` bytes of a socket that is read only here. */
-export function take(socket: Socket, count: number): Promise<Buffer> {
+export function readExactly(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const look = () => {
+    const tryRead = () => {
       const bytes = socket.read(count) as Buffer | null;
       if (bytes === null) return;
       if (bytes.length < count) return fail();
@@ -253,10 +270,10 @@ export function take(socket: Socket, count: number): Promise<Buffer> {
       reject(error instanceof Error ? error : new Error("closed during the handshake"));
     };
     const closed = () => fail();
-    const stop = () => socket.off("readable", look).off("error", fail).off("close", closed);
-    socket.on("readable", look).on("error", fail).on("close", closed);
+    const stop = () => socket.off("readable", tryRead).off("error", fail).off("close", closed);
+    socket.on("readable", tryRead).on("error", fail).on("close", closed);
     if (socket.destroyed) fail(socket.errored);
-    else look();
+    else tryRead();
   });
 }
 
@@ -274,24 +291,29 @@ function parseJson(text: string): unknown {
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
 /** Older nodes say none. */
 const places = z
-  .array(z.object({ id: parsed(parseNodeId), address }))
+  .array(z.object({ id: idSchema(parseNodeId), address }))
   .max(1_000)
   .readonly()
   .catch([]);
-const node = { version: z.int().min(1), nodeId: parsed(parseNodeId), incarnation: parsed(parseIncarnation), places };
+const node = {
+  version: z.int().min(1),
+  nodeId: idSchema(parseNodeId),
+  incarnation: idSchema(parseIncarnation),
+  places,
+};
 const welcomeSchema = z.object(node);
 const refusedSchema = z.object({ refused: refusalSchema });
 const greetingSchema = z.object({
   ...node,
   purpose: z.string().max(64),
-  clusterId: parsed(parseClusterId).optional(),
-  to: parsed(parseNodeId).optional(),
+  clusterId: idSchema(parseClusterId).optional(),
+  to: idSchema(parseNodeId).optional(),
 });
 
 /** The codes that a dialer takes from an acceptor that has not proved itself. */
-const refusals = new Set(["unauthenticated", "not-a-member", "no-quorum", "no-catalog"]);
+const harmlessRefusalCodes = new Set(["unauthenticated", "not-a-member", "no-quorum", "no-catalog"]);
 const noProof = Buffer.alloc(proofBytes);
 const maxMessageBytes = 8 * 1024;
-const connectMs = 2_000;
-const noConnection = "no connection comes about";
+const connectTimeoutMs = 2_000;
+const connectTimeoutMessage = "no connection comes about";
 const keepAliveMs = 15_000;

@@ -6,15 +6,15 @@ import type { LookupFunction } from "node:net";
  * only two at a time: where a name is answered slowly or never, as that of a stopped container may be, one for each attempt to reach
  * it would keep the names of all other nodes waiting for good.
  */
-export const lookUpOnce: LookupFunction = (host, options, callback) => {
-  const waiting = underWay.get(host);
-  if (waiting !== undefined) return void waiting.push(callback);
+export const singleFlightLookup: LookupFunction = (host, options, callback) => {
+  const waiters = inFlight.get(host);
+  if (waiters !== undefined) return void waiters.push(callback);
   const callbacks = [callback];
-  underWay.set(host, callbacks);
-  dns.lookup(host, options, (...found) => {
-    underWay.delete(host);
-    for (const each of callbacks) each(...found);
+  inFlight.set(host, callbacks);
+  dns.lookup(host, options, (...result) => {
+    inFlight.delete(host);
+    for (const waiter of callbacks) waiter(...result);
   });
 };
 
-const underWay = new Map<string, Parameters<LookupFunction>[2][]>();
+const inFlight = new Map<string, Parameters<LookupFunction>[2][]>();

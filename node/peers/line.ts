@@ -2,17 +2,17 @@ import type { Duplex } from "node:stream";
 import { FrameQueue, type FrameQueueOptions, type Lane } from "./frame-queue.ts";
 import { type EncodedFrame, type Frame, FrameDecoder } from "./frames.ts";
 
-export interface LineEvents {
+export interface ConnectionEvents {
   readonly frame: (frame: Frame) => void;
-  readonly closed: (why: string) => void;
+  readonly closed: (reason: string) => void;
   /** Some kilobytes came, and the frame of this call that the last of them are of is not whole yet. */
-  readonly arriving?: (number: number) => void;
+  readonly receiving?: (number: number) => void;
   /** More has left this process of what had to wait for the link. */
-  readonly left?: () => void;
+  readonly drained?: () => void;
 }
 
 /** A connection whose two ends have authenticated each other: frames go both ways, each way in order. */
-export interface Line {
+export interface PeerConnection {
   send(frame: EncodedFrame, lane: Lane): void;
   /** Resolves once all that was sent has left this process, or the connection is gone. */
   written(): Promise<void>;
@@ -20,49 +20,49 @@ export interface Line {
   pause(): void;
   resume(): void;
   /** Sets the handlers. `closed` is called once with the reason, unless this side has closed. */
-  listen(events: LineEvents): void;
+  listen(events: ConnectionEvents): void;
   close(): void;
 }
 
 /** A line over a socket from which only the handshake was read. */
-export class SocketLine implements Line {
+export class SocketConnection implements PeerConnection {
   readonly queue: FrameQueue;
   readonly #socket: Duplex;
-  #left: (() => void) | undefined;
-  #isOver = false;
+  #onDrain: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(socket: Duplex, options?: FrameQueueOptions) {
     this.#socket = socket;
-    this.queue = new FrameQueue(socket, { ...options, onLeft: () => this.#left?.() });
+    this.queue = new FrameQueue(socket, { ...options, onDrain: () => this.#onDrain?.() });
   }
 
-  readonly send: Line["send"] = (frame, lane) => this.queue.add(frame, lane);
-  readonly written: Line["written"] = () => this.queue.written();
-  readonly pause: Line["pause"] = () => void this.#socket.pause();
-  readonly resume: Line["resume"] = () => void this.#socket.resume();
+  readonly send: PeerConnection["send"] = (frame, lane) => this.queue.add(frame, lane);
+  readonly written: PeerConnection["written"] = () => this.queue.written();
+  readonly pause: PeerConnection["pause"] = () => void this.#socket.pause();
+  readonly resume: PeerConnection["resume"] = () => void this.#socket.resume();
 
-  listen({ frame, closed, arriving, left }: LineEvents): void {
-    this.#left = left;
+  listen({ frame, closed, receiving, drained }: ConnectionEvents): void {
+    this.#onDrain = drained;
     const socket = this.#socket;
     const decoder = new FrameDecoder();
-    let arrivedBytes = 0;
-    const end = (why: string) => {
-      if (this.#isOver) return;
+    let receivedBytes = 0;
+    const end = (reason: string) => {
+      if (this.#isClosed) return;
       this.close();
-      closed(why);
+      closed(reason);
     };
     socket.on("data", (chunk: Buffer) => {
       const { frames, malformed } = decoder.push(chunk);
-      arrivedBytes += chunk.length;
-      for (const each of frames) {
+      receivedBytes += chunk.length;
+      for (const received of frames) {
         // A handler may have closed the line.
-        if (this.#isOver) return;
-        frame(each);
+        if (this.#isClosed) return;
+        frame(received);
       }
       if (malformed) end("sent a malformed frame");
-      else if (arrivedBytes >= signBytes && decoder.arriving !== undefined) {
-        arrivedBytes = 0;
-        arriving?.(decoder.arriving);
+      else if (receivedBytes >= minProgressBytes && decoder.partialFrameNumber !== undefined) {
+        receivedBytes = 0;
+        receiving?.(decoder.partialFrameNumber);
       }
     });
     socket.on("end", () => end("closed the connection"));
@@ -71,10 +71,10 @@ export class SocketLine implements Line {
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#socket.destroy();
   }
 }
 
 /** Fewer say nothing of a link: with a byte now and then, no frame would ever be whole. */
-const signBytes = 4 * 1024;
+const minProgressBytes = 4 * 1024;

@@ -3,67 +3,72 @@ import { DepositoError } from "../base/errors.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
 import { serveLink } from "./calls/links.ts";
 import { serveRead } from "./calls/reads.ts";
-import { serveCopy, serveDiscard, serveProve, servePull, serveStore } from "./calls/replicas.ts";
+import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
 import { serveSink } from "./calls/sink.ts";
 import { serveSnapshot } from "./calls/snapshot.ts";
-import { serveAppendToUpload, serveCreateUpload, serveLookAtUpload, serveRemoveUpload } from "./calls/uploads.ts";
-import { firstEncryptedByte, type GroupSecrets } from "./encryption.ts";
-import { accept, handshakeOf, type Purpose, refuse, take } from "./handshake.ts";
-import { type Line, SocketLine } from "./line.ts";
-import type { Caller, Membership } from "./membership.ts";
+import { serveAppendToUpload, serveCreateUpload, serveGetUpload, serveRemoveUpload } from "./calls/uploads.ts";
+import { type ClusterSecrets, firstEncryptedByte } from "./encryption.ts";
+import { accept, createHandshakeContext, type Purpose, readExactly, refuse } from "./handshake.ts";
+import { type PeerConnection, SocketConnection } from "./line.ts";
+import type { Caller, PeerAuthenticator } from "./membership.ts";
 import type { AcceptingPeerStreams } from "./peer-streams.ts";
 import { type Refusal, refusalOf } from "./refusal.ts";
-import { type PeerServices, type Serve, type ServingOptions, serveCalls } from "./serving.ts";
+import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./serving.ts";
 import { UnauthenticatedSockets } from "./unauthenticated-sockets.ts";
 
-export interface PeerPortOptions extends GroupSecrets, ServingOptions {
+export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   /** Read for each call. */
   readonly hello: () => Hello;
   /** Undefined until this node's stores are open. */
   readonly services: () => (PeerServices & { readonly streams: Pick<AcceptingPeerStreams, "accept"> }) | undefined;
   /** The refusal until then. */
-  readonly notServing: () => DepositoError;
+  readonly unavailableError: () => DepositoError;
 }
 
 /** The calls of members. */
-const memberCalls: Readonly<Record<string, Serve>> = {
+const callHandlers: Readonly<Record<string, CallHandler>> = {
   store: serveStore,
   discard: serveDiscard,
   read: serveRead,
   sink: serveSink,
-  prove: serveProve,
+  prove: serveVerify,
   pull: servePull,
   copy: serveCopy,
   link: serveLink,
   snapshot: serveSnapshot,
   "create-upload": serveCreateUpload,
-  "look-at-upload": serveLookAtUpload,
+  "look-at-upload": serveGetUpload,
   "append-to-upload": serveAppendToUpload,
   "remove-upload": serveRemoveUpload,
 };
 
 /** The refusal for this caller; undefined if it is accepted. */
 export function refusalFor(
-  { services, notServing }: Pick<PeerPortOptions, "services" | "notServing">,
-  membership: Membership,
+  { services, unavailableError }: Pick<PeerPortOptions, "services" | "unavailableError">,
+  authenticator: PeerAuthenticator,
   caller: Caller,
   purpose: Purpose,
 ): Refusal | undefined {
   const isHello = purpose === "hello";
-  const detail = isHello ? membership.whyOtherGroup(caller) : membership.whyNotMember(caller);
+  const detail = isHello ? authenticator.checkCluster(caller) : authenticator.checkMember(caller);
   if (detail !== undefined) return { code: "not-a-member", detail };
-  return isHello || services() !== undefined ? undefined : refusalOf(notServing());
+  return isHello || services() !== undefined ? undefined : refusalOf(unavailableError());
 }
 
 /** Serves the calls of an accepted node. */
-export function serveCaller(options: PeerPortOptions, line: Line, caller: Caller, purpose: Purpose): void {
+export function serveCaller(
+  options: PeerPortOptions,
+  connection: PeerConnection,
+  caller: Caller,
+  purpose: Purpose,
+): void {
   const services = options.services();
-  serveCalls(options, line, caller, async (name, asked) => {
+  serveCalls(options, connection, caller, async (name, request) => {
     if (name === "hello") return { args: encodeHello(options.hello()) };
-    const call = Object.hasOwn(memberCalls, name) ? memberCalls[name] : undefined;
-    if (call === undefined || services === undefined || purpose === "hello")
+    const handler = Object.hasOwn(callHandlers, name) ? callHandlers[name] : undefined;
+    if (handler === undefined || services === undefined || purpose === "hello")
       throw new DepositoError("invalid-request", `there is no call "${name}" here`);
-    return await call({ ...asked, services });
+    return await handler({ ...request, services });
   });
 }
 
@@ -77,38 +82,42 @@ export function createPeerPort(options: PeerPortOptions): {
   readonly close: () => Promise<void>;
 } {
   const { clock, logger } = options;
-  const handshake = handshakeOf(options, handshakeMs);
+  const handshake = createHandshakeContext(options, handshakeMs);
   const { membership, encryption } = handshake;
   const sockets = new Set<Socket>();
   const unauthenticated = new UnauthenticatedSockets();
 
-  const greet = async (socket: Socket) => {
+  const authenticate = async (socket: Socket) => {
     const admit = (caller: Caller, purpose: Purpose) => {
       unauthenticated.remove(socket);
       return refusalFor(options, membership, caller, purpose);
     };
     const { caller, purpose } = await accept(handshake, socket, admit);
     if (purpose === "stream") options.services()?.streams.accept(socket, caller);
-    else serveCaller(options, new SocketLine(socket), caller, purpose);
+    else serveCaller(options, new SocketConnection(socket), caller, purpose);
   };
-  const ended = (error: unknown) => logger.debug({ err: error }, "connection of a peer not accepted");
-  const encrypted = encryption.accepting((socket) => void greet(socket).catch(ended), clock, handshakeMs);
+  const logRejected = (error: unknown) => logger.debug({ err: error }, "connection of a peer not accepted");
+  const acceptEncrypted = encryption.createAcceptor(
+    (socket) => void authenticate(socket).catch(logRejected),
+    clock,
+    handshakeMs,
+  );
 
-  const begin = async (socket: Socket) => {
+  const handleSocket = async (socket: Socket) => {
     const cancelDeadline = clock.after(handshakeMs, () => socket.destroy());
-    const first = await take(socket, 1).finally(cancelDeadline);
+    const first = await readExactly(socket, 1).finally(cancelDeadline);
     socket.unshift(first);
-    if (first[0] === firstEncryptedByte) encrypted(socket);
-    else if (first[0] !== 0) socket.end(httpAnswer, () => socket.destroy());
-    else if (encryption.mode !== "required") await greet(socket);
-    else refuse(socket, { code: "not-a-member", detail: onlyEncrypted });
+    if (first[0] === firstEncryptedByte) acceptEncrypted(socket);
+    else if (first[0] !== 0) socket.end(httpResponse, () => socket.destroy());
+    else if (encryption.mode !== "required") await authenticate(socket);
+    else refuse(socket, { code: "not-a-member", detail: encryptionRequiredMessage });
   };
   const server = createServer({ noDelay: true, highWaterMark: 256 * 1024 }, (socket) => {
     sockets.add(socket);
     socket.on("close", () => sockets.delete(socket));
     socket.on("error", () => undefined);
     unauthenticated.add(socket);
-    begin(socket).catch(ended);
+    handleSocket(socket).catch(logRejected);
   });
   const close = async () => {
     const closed = new Promise<void>((resolve) => void server.close(() => resolve()));
@@ -118,10 +127,11 @@ export function createPeerPort(options: PeerPortOptions): {
   return { server, close };
 }
 
-const onlyEncrypted = "only encrypted connections are taken on this port: set peerEncryption of the caller to on";
+const encryptionRequiredMessage =
+  "only encrypted connections are taken on this port: set peerEncryption of the caller to on";
 const detail = "only nodes are answered on this port; clients use the API port";
 const problem = `{"type":"/problems/unauthenticated","title":"unauthenticated","status":401,"detail":"${detail}"}`;
 /** For a client that mistakes this port for the API's. Its first byte shows that it is no node. */
-const httpAnswer = `HTTP/1.1 401 Unauthorized\r\nContent-Type: application/problem+json\r\nConnection: close\r
+const httpResponse = `HTTP/1.1 401 Unauthorized\r\nContent-Type: application/problem+json\r\nConnection: close\r
 Content-Length: ${Buffer.byteLength(problem)}\r\n\r\n${problem}`;
 const handshakeMs = 10_000;

@@ -1,14 +1,14 @@
 import type { Duplex } from "node:stream";
-import { repeatedly, untilBeat } from "../base/clock.ts";
+import { alignedDelay, repeatEvery } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import { type Metrics, meterOf } from "../base/metrics.ts";
 import { encodeFrame, frameTypes } from "./frames.ts";
-import { dial, handshakeOf } from "./handshake.ts";
-import { SocketLine } from "./line.ts";
+import { createHandshakeContext, dial } from "./handshake.ts";
+import { SocketConnection } from "./line.ts";
 import type { Caller } from "./membership.ts";
 import { OutgoingStream, type PeerStreamsOptions, type StreamContext, type StreamTiming } from "./outgoing-stream.ts";
 import type { NodeStatus } from "./status.ts";
-import { updated } from "./status-updates.ts";
+import { applyStatusUpdate } from "./status-updates.ts";
 import { decodeStreamFrame, encodeStreamFrame, type ReceivedFrame } from "./stream-frames.ts";
 import type { PeerFrame, PeerStreams } from "./types.ts";
 
@@ -26,18 +26,18 @@ export interface AcceptingPeerStreams extends PeerStreams {
 
 type FrameCounts = Record<"sent" | "pings" | "dropped", number>;
 
-interface Incoming {
+interface IncomingStream {
   readonly peer: NodeId;
-  readonly line: SocketLine;
+  readonly connection: SocketConnection;
   /** What a status update on this connection refers to. */
   status: NodeStatus | undefined;
 }
 
 /** Starts dialing every peer at once, and goes on until closed. */
-export class DialedPeerStreams implements AcceptingPeerStreams {
+export class SocketPeerStreams implements AcceptingPeerStreams {
   readonly #context: StreamContext;
   readonly #outgoing = new Map<NodeId, OutgoingStream>();
-  readonly #incoming = new Map<NodeId, SocketLine>();
+  readonly #incoming = new Map<NodeId, SocketConnection>();
   /** Plain numbers, because a counter of prom-client hashes its labels for every frame. */
   readonly #counts = new Map<NodeId, FrameCounts>();
   #cancelRefresh: () => void = () => {};
@@ -46,11 +46,11 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
   constructor(
     options: PeerStreamsOptions,
     timing: StreamTiming = streamTiming,
-    dial: StreamContext["dial"] = dialing(options, timing),
+    dial: StreamContext["dial"] = createDialer(options, timing),
   ) {
     const onPing = (peer: NodeId) => void (this.#countsOf(peer).pings += 1);
     this.#context = { ...options, dial, timing, onPing };
-    showStreams(options.metrics, this.#outgoing, this.#counts);
+    registerStreamMetrics(options.metrics, this.#outgoing, this.#counts);
     this.#refresh();
   }
 
@@ -71,41 +71,41 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
   accept(socket: Duplex, caller: Caller): void {
     const { directory, logger, timing, clock } = this.#context;
     const { nodeId: peer, incarnation } = caller;
-    const line = new SocketLine(socket, { maxQueuedBytes: maxAnswerBytes, isFireAndForget: true });
-    if (this.#closed) return line.close();
+    const connection = new SocketConnection(socket, { maxQueuedBytes: maxReplyBytes, isFireAndForget: true });
+    if (this.#closed) return connection.close();
     // The peer dials again because it has lost its former stream.
     this.#incoming.get(peer)?.close();
-    this.#incoming.set(peer, line);
-    let heardMs = clock.monotonicMs();
-    let answeredMs = heardMs;
-    const incoming: Incoming = { peer, line, status: undefined };
+    this.#incoming.set(peer, connection);
+    let lastReceivedMs = clock.monotonicMs();
+    let lastKeepAliveMs = lastReceivedMs;
+    const incoming: IncomingStream = { peer, connection, status: undefined };
     const forget = () => {
-      endWatch();
-      if (this.#incoming.get(peer) === line) this.#incoming.delete(peer);
+      stopIdleTimer();
+      if (this.#incoming.get(peer) === connection) this.#incoming.delete(peer);
     };
-    const end = (why: string) => {
-      logger.info({ peer }, `stream closed: ${why}`);
-      line.close();
+    const end = (reason: string) => {
+      logger.info({ peer }, `stream closed: ${reason}`);
+      connection.close();
       forget();
     };
     // The dialer sends statuses or pings, so a line that is silent for so long is dead.
-    const silentMs = 2 * timing.pingMs * (timing.maxUnansweredPings + 1);
-    const endWatch = repeatedly(clock, silentMs, () => {
-      if (clock.monotonicMs() - heardMs >= silentMs) end("it is silent");
+    const idleTimeoutMs = 2 * timing.pingMs * (timing.maxUnansweredPings + 1);
+    const stopIdleTimer = repeatEvery(clock, idleTimeoutMs, () => {
+      if (clock.monotonicMs() - lastReceivedMs >= idleTimeoutMs) end("it is silent");
     });
-    line.listen({
+    connection.listen({
       // A dialer of an older release sends frames that take longer than it waits for the answer to a ping behind them.
-      arriving: () => {
-        heardMs = clock.monotonicMs();
-        if (clock.monotonicMs() - answeredMs < timing.pingMs) return;
-        answeredMs = clock.monotonicMs();
-        line.queue.offer(encodeFrame("working", 0), "urgent");
+      receiving: () => {
+        lastReceivedMs = clock.monotonicMs();
+        if (clock.monotonicMs() - lastKeepAliveMs < timing.pingMs) return;
+        lastKeepAliveMs = clock.monotonicMs();
+        connection.queue.offer(encodeFrame("working", 0), "urgent");
       },
       frame: (received) => {
-        heardMs = clock.monotonicMs();
+        lastReceivedMs = clock.monotonicMs();
         // Frames of a removed node must not count for a later incarnation of its id.
-        if (!directory.admits(peer, incarnation)) return end("its dialer is no member any more");
-        this.#outgoing.get(peer)?.peerHeard();
+        if (!directory.isMember(peer, incarnation)) return end("its dialer is no member any more");
+        this.#outgoing.get(peer)?.notePeerActivity();
         // Updates must not revive an earlier status if this one cannot be decoded.
         if (received.type === frameTypes.status) incoming.status = undefined;
         this.#deliver(incoming, decodeStreamFrame(received));
@@ -119,20 +119,20 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
     this.#cancelRefresh();
     for (const stream of this.#outgoing.values()) stream.close();
     this.#outgoing.clear();
-    for (const line of this.#incoming.values()) line.close();
+    for (const connection of this.#incoming.values()) connection.close();
     this.#incoming.clear();
   }
 
   #countsOf(peer: NodeId): FrameCounts {
-    const known = this.#counts.get(peer);
-    if (known !== undefined) return known;
+    const existing = this.#counts.get(peer);
+    if (existing !== undefined) return existing;
     const counts = { sent: 0, pings: 0, dropped: 0 };
     this.#counts.set(peer, counts);
     return counts;
   }
 
-  #deliver(incoming: Incoming, frame: ReceivedFrame): void {
-    const { peer, line, status } = incoming;
+  #deliver(incoming: IncomingStream, frame: ReceivedFrame): void {
+    const { peer, connection, status } = incoming;
     const { events, onPing } = this.#context;
     switch (frame.type) {
       case "raft":
@@ -143,10 +143,11 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
         incoming.status = frame.status;
         return events.frame(peer, frame);
       case "status-update":
-        if (status !== undefined) events.frame(peer, { type: "status", status: updated(status, frame.update) });
+        if (status !== undefined)
+          events.frame(peer, { type: "status", status: applyStatusUpdate(status, frame.update) });
         return;
       case "ping":
-        line.queue.offer(encodeStreamFrame({ type: "pong" }), "urgent");
+        connection.queue.offer(encodeStreamFrame({ type: "pong" }), "urgent");
         return onPing(peer);
       // No node of today sends these here, so they can only mean something to a newer one.
       case "pong":
@@ -168,42 +169,44 @@ export class DialedPeerStreams implements AcceptingPeerStreams {
     for (const peer of wanted) {
       if (!this.#outgoing.has(peer)) this.#outgoing.set(peer, new OutgoingStream(peer, this.#context));
     }
-    this.#cancelRefresh = clock.after(untilBeat(clock, refreshMs), () => this.#refresh());
+    this.#cancelRefresh = clock.after(alignedDelay(clock, refreshMs), () => this.#refresh());
   }
 }
 
-function dialing(options: PeerStreamsOptions, { handshakeMs }: StreamTiming): StreamContext["dial"] {
-  const handshake = handshakeOf(options, handshakeMs);
-  return (dialed) => dial(handshake, dialed);
+function createDialer(options: PeerStreamsOptions, { handshakeMs }: StreamTiming): StreamContext["dial"] {
+  const handshake = createHandshakeContext(options, handshakeMs);
+  return (target) => dial(handshake, target);
 }
 
-function showStreams(
+function registerStreamMetrics(
   registry: Metrics | undefined,
   outgoing: ReadonlyMap<NodeId, OutgoingStream>,
   counts: ReadonlyMap<NodeId, FrameCounts>,
 ): void {
-  const { countEach, showEach } = meterOf(registry);
-  const show = (name: string, help: string, valueOf: (stream: OutgoingStream) => number) =>
-    showEach(name, help, ["peer"], () => Array.from(outgoing, ([peer, stream]) => [{ peer }, valueOf(stream)]));
-  const count = (name: string, help: string, kind: keyof FrameCounts) =>
-    countEach(name, help, ["peer"], () =>
-      [...counts].flatMap(([peer, each]) => (each[kind] === 0 ? [] : [[{ peer }, each[kind]] as const])),
+  const { labeledCounter, labeledGauge } = meterOf(registry);
+  const gauge = (name: string, help: string, valueOf: (stream: OutgoingStream) => number) =>
+    labeledGauge(name, help, ["peer"], () => Array.from(outgoing, ([peer, stream]) => [{ peer }, valueOf(stream)]));
+  const counter = (name: string, help: string, kind: keyof FrameCounts) =>
+    labeledCounter(name, help, ["peer"], () =>
+      [...counts].flatMap(([peer, peerCounts]) =>
+        peerCounts[kind] === 0 ? [] : [[{ peer }, peerCounts[kind]] as const],
+      ),
     );
-  show("deposito_peer_connected", "1 while this node's stream to the peer is open", (to) => (to.isConnected ? 1 : 0));
-  show(
+  gauge("deposito_peer_connected", "1 while this node's stream to the peer is open", (to) => (to.isConnected ? 1 : 0));
+  gauge(
     "deposito_peer_queue_bytes",
     "bytes of frames for the peer that its connection has not taken yet",
     (to) => to.queuedBytes,
   );
-  count("deposito_peer_frames_sent_total", "frames queued for the peer, without pings", "sent");
-  count("deposito_peer_pings_sent_total", "pings queued for the peer, and answers to its own", "pings");
-  count(
+  counter("deposito_peer_frames_sent_total", "frames queued for the peer, without pings", "sent");
+  counter("deposito_peer_pings_sent_total", "pings queued for the peer, and answers to its own", "pings");
+  counter(
     "deposito_peer_frames_dropped_total",
     "frames dropped: no stream to the peer, or too much waiting for it",
     "dropped",
   );
 }
 
-const streamTiming: StreamTiming = { handshakeMs: 10_000, pingMs: 1_000, maxUnansweredPings: 2, bulkMs: 60 };
+const streamTiming: StreamTiming = { handshakeMs: 10_000, pingMs: 1_000, maxUnansweredPings: 2, maxBulkDelayMs: 60 };
 const refreshMs = 1_000;
-const maxAnswerBytes = 64 * 1024;
+const maxReplyBytes = 64 * 1024;

@@ -12,25 +12,25 @@ export class PingSchedule {
   /** Ticks since anything came from the peer, on either stream. */
   #silentTicks = 0;
   #skippedTicks = 0;
-  #isUsed = true;
+  #hasTraffic = true;
 
   constructor(maxUnanswered: number) {
     this.#maxUnanswered = maxUnanswered;
   }
 
   /** The stream carries more than heartbeats and statuses. */
-  used(): void {
-    this.#isUsed = true;
+  noteTraffic(): void {
+    this.#hasTraffic = true;
   }
 
   /** Something has arrived on this stream. */
-  answered(): void {
+  noteResponse(): void {
     this.#unansweredPings = 0;
     this.#silentTicks = 0;
   }
 
   /** Something has arrived on the peer's own stream. */
-  peerHeard(): void {
+  notePeerActivity(): void {
     this.#silentTicks = 0;
   }
 
@@ -39,9 +39,9 @@ export class PingSchedule {
     if (this.#unansweredPings > 0 && missed >= this.#maxUnanswered) return "give-up";
     this.#silentTicks += 1;
     this.#skippedTicks += 1;
-    if (missed === 0 && !this.#isUsed && this.#skippedTicks < idlePingTicks) return "skip";
+    if (missed === 0 && !this.#hasTraffic && this.#skippedTicks < idlePingTicks) return "skip";
     this.#skippedTicks = 0;
-    this.#isUsed = false;
+    this.#hasTraffic = false;
     this.#unansweredPings += 1;
     return "ping";
   }

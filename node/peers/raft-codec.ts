@@ -10,13 +10,13 @@ interface Field<T> {
   read(reader: ByteReader, message: object): T;
 }
 
-function wholeAs<T extends number>(make: (value: number) => T): Field<T> {
-  return { write: (writer, value) => void writer.whole(value), read: (reader) => make(reader.whole()) };
+function integerField<T extends number>(make: (value: number) => T): Field<T> {
+  return { write: (writer, value) => void writer.u64(value), read: (reader) => make(reader.u64()) };
 }
 
-const whole = wholeAs((value) => value);
-const index: Field<LogIndex> = wholeAs(logIndex);
-const terms: Field<Term> = wholeAs(term);
+const integer = integerField((value) => value);
+const index: Field<LogIndex> = integerField(logIndex);
+const termField: Field<Term> = integerField(term);
 const flag: Field<boolean> = {
   write: (writer, value) => void writer.u8(value ? 1 : 0),
   read: (reader) => {
@@ -26,12 +26,12 @@ const flag: Field<boolean> = {
   },
 };
 const position: Field<LogPosition> = {
-  write: (writer, at) => void writer.whole(at.index).whole(at.term),
-  read: (reader) => ({ index: logIndex(reader.whole()), term: term(reader.whole()) }),
+  write: (writer, at) => void writer.u64(at.index).u64(at.term),
+  read: (reader) => ({ index: logIndex(reader.u64()), term: term(reader.u64()) }),
 };
 const optionalIndex: Field<LogIndex | undefined> = {
-  write: (writer, value) => void (value === undefined ? writer.u8(0) : writer.u8(1).whole(value)),
-  read: (reader) => (flag.read(reader, {}) ? logIndex(reader.whole()) : undefined),
+  write: (writer, value) => void (value === undefined ? writer.u8(0) : writer.u8(1).u64(value)),
+  read: (reader) => (flag.read(reader, {}) ? logIndex(reader.u64()) : undefined),
 };
 /** Its length, 0 for none, and the id. */
 const node: Field<NodeId | undefined> = {
@@ -45,38 +45,38 @@ const node: Field<NodeId | undefined> = {
 };
 /** They follow `previous` without a gap, so none has an index; their bytes are those they were proposed as. */
 const entries: Field<readonly Entry[]> = {
-  write: (writer, all, message) => {
+  write: (writer, batch, message) => {
     const { previous } = message as { readonly previous: LogPosition };
-    writer.u32(all.length);
-    for (const [at, entry] of all.entries()) {
+    writer.u32(batch.length);
+    for (const [at, entry] of batch.entries()) {
       invariant(entry.index === previous.index + at + 1, () => `entry ${entry.index} sent behind ${previous.index}`);
-      writer.whole(entry.term).u8(entryKinds.indexOf(entry.kind)).u32(entry.data.length).raw(entry.data);
+      writer.u64(entry.term).u8(entryKinds.indexOf(entry.kind)).u32(entry.data.length).raw(entry.data);
     }
   },
   read: (reader, message) => {
     const { previous } = message as { readonly previous: LogPosition };
     const count = reader.u32();
     // A count cannot be higher than the remaining bytes allow.
-    if (count * entryHeadBytes > reader.remaining || previous.index + count > Number.MAX_SAFE_INTEGER) reader.fail();
-    const all: Entry[] = [];
+    if (count * entryHeaderBytes > reader.remaining || previous.index + count > Number.MAX_SAFE_INTEGER) reader.fail();
+    const batch: Entry[] = [];
     for (let at = 1; at <= count && !reader.failed; at += 1) {
-      const entryTerm = term(reader.whole());
+      const entryTerm = term(reader.u64());
       const kind = entryKinds[reader.u8()];
       const data = reader.raw(reader.u32());
       if (kind === undefined) reader.fail();
-      else all.push({ index: logIndex(previous.index + at), term: entryTerm, kind, data });
+      else batch.push({ index: logIndex(previous.index + at), term: entryTerm, kind, data });
     }
-    return all;
+    return batch;
   },
 };
 const appendResult: Field<Extract<RaftMessage, { type: "append-response" }>["result"]> = {
   write: (writer, result) => {
-    if (result.type === "matched") return void writer.u8(1).whole(result.matchIndex);
-    position.write(writer.u8(0).whole(result.previousIndex), result.hint, {});
+    if (result.type === "matched") return void writer.u8(1).u64(result.matchIndex);
+    position.write(writer.u8(0).u64(result.previousIndex), result.hint, {});
   },
   read: (reader) => {
-    if (flag.read(reader, {})) return { type: "matched", matchIndex: logIndex(reader.whole()) };
-    return { type: "rejected", previousIndex: logIndex(reader.whole()), hint: position.read(reader, {}) };
+    if (flag.read(reader, {})) return { type: "matched", matchIndex: logIndex(reader.u64()) };
+    return { type: "rejected", previousIndex: logIndex(reader.u64()), hint: position.read(reader, {}) };
   },
 };
 
@@ -96,20 +96,20 @@ const layouts: Layouts = {
   "vote-response": { granted: flag },
   "append-request": { previous: position, commitIndex: index, entries },
   "append-response": { result: appendResult },
-  "heartbeat-request": { commitIndex: index, commitTerm: terms, round: whole },
-  "heartbeat-response": { round: whole },
+  "heartbeat-request": { commitIndex: index, commitTerm: termField, round: integer },
+  "heartbeat-response": { round: integer },
   "install-snapshot-request": { snapshot: position },
-  "read-index-request": { position: whole },
-  "read-index-response": { position: whole, readIndex: optionalIndex, lastIndex: index },
+  "read-index-request": { position: integer },
+  "read-index-response": { position: integer, readIndex: optionalIndex, lastIndex: index },
   "timeout-now": {},
   "transfer-request": { to: node },
-  "commit-notice": { commitIndex: index, commitTerm: terms },
+  "commit-notice": { commitIndex: index, commitTerm: termField },
 };
 const types = Object.keys(layouts) as RaftMessage["type"][];
 const fields = new Map(types.map((type) => [type, Object.entries(layouts[type]) as [string, Field<unknown>][]]));
 
 export function encodeRaftMessage(message: RaftMessage): Buffer {
-  const writer = new ByteWriter().u8(types.indexOf(message.type) + 1).whole(message.term);
+  const writer = new ByteWriter().u8(types.indexOf(message.type) + 1).u64(message.term);
   for (const [name, field] of fields.get(message.type) ?? [])
     field.write(writer, message[name as keyof RaftMessage], message);
   return writer.finish();
@@ -123,10 +123,10 @@ export function decodeRaftMessage(bytes: Buffer): RaftMessage | undefined {
   const reader = new ByteReader(bytes);
   const type = types[reader.u8() - 1];
   if (type === undefined) return undefined;
-  const message: Record<string, unknown> = { type, term: term(reader.whole()) };
+  const message: Record<string, unknown> = { type, term: term(reader.u64()) };
   for (const [name, field] of fields.get(type) ?? []) message[name] = field.read(reader, message);
   return reader.failed ? undefined : (message as RaftMessage);
 }
 
-const entryHeadBytes = 13;
+const entryHeaderBytes = 13;
 const entryKinds: readonly EntryKind[] = ["noop", "command", "configuration"];

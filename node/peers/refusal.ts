@@ -8,9 +8,12 @@ export interface Refusal {
 }
 
 const maxDetailLength = 4_096;
-const shortened = (length: number) => z.string().transform((text) => text.slice(0, length));
+const truncatedString = (length: number) => z.string().transform((text) => text.slice(0, length));
 
-export const refusalSchema: z.ZodType<Refusal> = z.object({ code: shortened(64), detail: shortened(maxDetailLength) });
+export const refusalSchema: z.ZodType<Refusal> = z.object({
+  code: truncatedString(64),
+  detail: truncatedString(maxDetailLength),
+});
 
 /** The refusal to send for `error`; undefined for a bug of this node, which belongs in its log. */
 export function refusalOf(error: unknown): Refusal | undefined {
@@ -41,7 +44,7 @@ const meanings: Partial<Record<ErrorCode, "same" | "client" | "absent">> = {
 };
 
 /** Whether only a newer node knows such a refusal. */
-export function isNewRefusal({ code }: Refusal): boolean {
+export function isUnknownRefusal({ code }: Refusal): boolean {
   return !Object.hasOwn(meanings, code) && code !== "unauthenticated";
 }
 
@@ -49,12 +52,12 @@ export function isNewRefusal({ code }: Refusal): boolean {
 export function errorOfRefusal(peer: string, { code, detail }: Refusal): DepositoError {
   const meaning = Object.hasOwn(meanings, code) ? meanings[code as ErrorCode] : undefined;
   if (meaning === "client") return new DepositoError(code as ErrorCode, detail);
-  const said = `${peer} answered ${code}: ${detail}`;
-  if (code === "unauthenticated") return otherSecret(said);
-  if (meaning === "same") return new DepositoError(code as ErrorCode, said);
-  return new DepositoError(meaning === "absent" ? "peer-unreachable" : "peer-refused", said);
+  const message = `${peer} answered ${code}: ${detail}`;
+  if (code === "unauthenticated") return secretMismatchError(message);
+  if (meaning === "same") return new DepositoError(code as ErrorCode, message);
+  return new DepositoError(meaning === "absent" ? "peer-unreachable" : "peer-refused", message);
 }
 
-export function otherSecret(what: string, cause?: unknown): DepositoError {
+export function secretMismatchError(what: string, cause?: unknown): DepositoError {
   return new DepositoError("not-a-member", `${what} (is the cluster secret the same on both nodes?)`, { cause });
 }

@@ -3,13 +3,13 @@ import { DepositoError, hasCode } from "../base/errors.ts";
 import type { BlobId } from "../base/ids.ts";
 import { InvariantError } from "../base/invariant.ts";
 import type { Logger } from "../base/logger.ts";
-import type { BlobFacts } from "../catalog/types.ts";
-import type { ChunkBuffers } from "../storage/blobs/chunk-buffers.ts";
+import type { BlobInfo } from "../catalog/types.ts";
+import type { ReadBufferPool } from "../storage/blobs/chunk-buffers.ts";
 import type { LocalHolder, LostReplica } from "../storage/holder.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
-import { decodeMessage, Exchange, signEveryMs } from "./exchange.ts";
+import { decodeMessage, Exchange, keepAliveEveryMs } from "./exchange.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "./frames.ts";
-import type { Line } from "./line.ts";
+import type { PeerConnection } from "./line.ts";
 import type { Caller } from "./membership.ts";
 import { refusalOf } from "./refusal.ts";
 import type { PeerDirectory, SnapshotSource } from "./types.ts";
@@ -18,34 +18,34 @@ import type { PeerDirectory, SnapshotSource } from "./types.ts";
 export interface PeerServices {
   readonly holder: LocalHolder;
   /** For blobs that peers read piece by piece, maybe thousands at once for clients that read slowly. */
-  readonly buffers: ChunkBuffers;
+  readonly buffers: ReadBufferPool;
   /** Reads each blob from the disk to its end: whether it is whole, in the order of `blobs`; null: it cannot be read now. */
-  prove(blobs: readonly BlobFacts[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
+  prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
   /** Told of a replica that could not be read for a peer, because it is damaged or gone. */
   readonly reportLost: (lost: LostReplica) => void;
 }
 
-/** A call as it arrived; `args`, `besides` and `bytes` are outside input. */
-export interface Asked {
+/** A call as it arrived; `args`, `extra` and `bytes` are outside input. */
+export interface CallRequest {
   readonly caller: Caller;
   readonly args: unknown;
   /** Undefined of an older node. */
-  readonly besides?: unknown;
+  readonly extra?: unknown;
   readonly bytes: Buffer;
   readonly exchange: Exchange;
 }
 
-export interface Answer {
+export interface CallResponse {
   readonly args?: unknown;
   readonly bytes?: EncodedFrame;
 }
 
 /** Answers one kind of call. @throws {DepositoError} a refusal, which is sent to the caller. */
-export type Serve = (asked: Asked & { readonly services: PeerServices }) => Promise<Answer>;
+export type CallHandler = (request: CallRequest & { readonly services: PeerServices }) => Promise<CallResponse>;
 
-export interface ServingOptions {
+export interface CallServerOptions {
   readonly directory: PeerDirectory;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -55,71 +55,72 @@ export interface ServingOptions {
   readonly fatal: (error: unknown) => void;
 }
 
-/** Serves the calls that come over one line, each as it comes, by `answerTo`. */
+/** Serves the calls that come over one line, each as it comes, by `handle`. */
 export function serveCalls(
-  options: ServingOptions,
-  line: Line,
+  options: CallServerOptions,
+  connection: PeerConnection,
   caller: Caller,
-  answerTo: (name: string, asked: Asked) => Promise<Answer>,
+  handle: (name: string, request: CallRequest) => Promise<CallResponse>,
 ): void {
   const { directory, clock, logger } = options;
   // A blob may pause whenever its depositor does, and the door must be the first to give up.
-  const idleMs = options.uploadIdleMs + marginMs;
+  const idleMs = options.uploadIdleMs + idleMarginMs;
   const peer = `node ${caller.nodeId}`;
   const exchanges = new Map<number, Exchange>();
-  const over = (why: string) => {
-    line.close();
-    for (const exchange of exchanges.values()) exchange.fail(new DepositoError("peer-unreachable", `${peer}: ${why}`));
+  const closeAll = (reason: string) => {
+    connection.close();
+    for (const exchange of exchanges.values())
+      exchange.fail(new DepositoError("peer-unreachable", `${peer}: ${reason}`));
   };
   const serve = async ({ number, payload }: Frame) => {
     const message = decodeMessage(payload);
-    const [name, args, besides] = Array.isArray(message?.args) ? (message.args as readonly unknown[]) : [];
-    if (message === undefined || typeof name !== "string" || exchanges.has(number)) return over("sent no call");
-    const onAbandoned = (error: Error) => over(error.message);
-    const exchange = new Exchange({ number, peer, line, clock, onAbandoned, idleMs });
+    const [name, args, extra] = Array.isArray(message?.args) ? (message.args as readonly unknown[]) : [];
+    if (message === undefined || typeof name !== "string" || exchanges.has(number)) return closeAll("sent no call");
+    const onAbandoned = (error: Error) => closeAll(error.message);
+    const exchange = new Exchange({ number, peer, connection, clock, onAbandoned, idleMs });
     let hasBytes = false;
     exchanges.set(number, exchange);
-    const endSigns = exchange.giveSigns();
+    const stopKeepAlive = exchange.startKeepAlive();
     try {
-      const answer = await answerTo(name, { caller, args, besides, bytes: message.bytes, exchange });
-      hasBytes = answer.bytes !== undefined;
+      const response = await handle(name, { caller, args, extra, bytes: message.bytes, exchange });
+      hasBytes = response.bytes !== undefined;
       // Answers without bytes overtake those with bytes: the caller needs them to go on.
-      exchange.end(answer.args, answer.bytes, answer.bytes === undefined ? "urgent" : "bulk");
+      exchange.end(response.args, response.bytes, response.bytes === undefined ? "urgent" : "bulk");
     } catch (error) {
-      if (endsNode(error)) {
+      if (isFatal(error)) {
         options.fatal(error);
-        return over("this node ends");
+        return closeAll("this node ends");
       }
       const refusal = refusalOf(error);
-      if (refusal === undefined && !exchange.gone.aborted) logger.error({ call: name, err: error }, "call failed");
+      if (refusal === undefined && !exchange.signal.aborted) logger.error({ call: name, err: error }, "call failed");
       exchange.refuse(refusal ?? { code: "internal-error", detail: `${name} failed; the node's log has more` });
     } finally {
-      if (hasBytes) void line.written().then(endSigns);
-      else endSigns();
+      if (hasBytes) void connection.written().then(stopKeepAlive);
+      else stopKeepAlive();
       exchanges.delete(number);
-      line.resume(); // skips what was not read of this call
+      connection.resume(); // skips what was not read of this call
     }
   };
-  let saidMs = clock.monotonicMs();
-  line.listen({
-    arriving: () => {
-      if (clock.monotonicMs() - saidMs < signEveryMs) return;
-      saidMs = clock.monotonicMs();
-      line.send(encodeFrame("working", 0), "urgent");
+  let lastKeepAliveMs = clock.monotonicMs();
+  connection.listen({
+    receiving: () => {
+      if (clock.monotonicMs() - lastKeepAliveMs < keepAliveEveryMs) return;
+      lastKeepAliveMs = clock.monotonicMs();
+      connection.send(encodeFrame("working", 0), "urgent");
     },
     frame: (frame) => {
       if (frame.type !== frameTypes.call) return exchanges.get(frame.number)?.receive(frame);
       // The caller was a member when it dialed; it may have been removed since, and another node may have its id now.
-      if (caller.to === undefined || directory.admits(caller.nodeId, caller.incarnation)) return void serve(frame);
+      if (caller.to === undefined || directory.isMember(caller.nodeId, caller.incarnation)) return void serve(frame);
       logger.info({ peer: caller.nodeId }, "line closed: its caller is no member any more");
-      over("is no member any more");
+      closeAll("is no member any more");
     },
-    closed: over,
+    closed: closeAll,
   });
 }
 
 /** Whether an error means that this node cannot go on: a bug, a failed disk or a damaged catalog. */
-function endsNode(error: unknown): boolean {
+function isFatal(error: unknown): boolean {
   return error instanceof InvariantError || hasCode(error, "storage-failed") || hasCode(error, "catalog-damaged");
 }
 
@@ -129,8 +130,8 @@ export function reportLoss({ reportLost }: Pick<PeerServices, "reportLost">, blo
   if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
-export function malformed(what: string): DepositoError {
+export function malformedCall(what: string): DepositoError {
   return new DepositoError("invalid-body", `the call does not name ${what}`);
 }
 
-const marginMs = 90_000;
+const idleMarginMs = 90_000;

@@ -9,10 +9,10 @@ export interface BatcherOptions {
   /** Blob bytes in one request; a larger batch travels alone. */
   readonly maxBytes: number;
   /** Makes one request. */
-  readonly post: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
+  readonly send: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
 }
 
-interface Waiting extends PromiseWithResolvers<StagedBlobs> {
+interface PendingBatch extends PromiseWithResolvers<StagedBlobs> {
   readonly blobs: readonly SmallBlob[];
 }
 
@@ -21,7 +21,7 @@ const maxBlobs = 512;
 /** Keeps one request for small blobs in flight to a peer. The batches that come meanwhile share the next. */
 export class SmallBlobBatcher {
   readonly #options: BatcherOptions;
-  readonly #waiting: Waiting[] = [];
+  readonly #pending: PendingBatch[] = [];
   #isSending = false;
 
   constructor(options: BatcherOptions) {
@@ -30,25 +30,25 @@ export class SmallBlobBatcher {
 
   store(blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
     const { promise, resolve, reject } = Promise.withResolvers<StagedBlobs>();
-    this.#waiting.push({ blobs, promise, resolve, reject });
+    this.#pending.push({ blobs, promise, resolve, reject });
     if (!this.#isSending) void this.#sendAll();
     return promise;
   }
 
   /** Fails all waiting batches. */
-  giveUp(error: DepositoError): void {
-    for (const { reject } of this.#waiting.splice(0)) reject(error);
+  failAll(error: DepositoError): void {
+    for (const { reject } of this.#pending.splice(0)) reject(error);
   }
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
     await Promise.resolve(); // the batches of several clients begin at the same moment
-    while (this.#waiting.length > 0) {
+    while (this.#pending.length > 0) {
       const batches = this.#takeNext();
       try {
-        const results = await this.#options.post(batches.flatMap(({ blobs }) => blobs));
-        let at = 0;
-        for (const { blobs, resolve } of batches) resolve(results.slice(at, (at += blobs.length)));
+        const results = await this.#options.send(batches.flatMap(({ blobs }) => blobs));
+        let offset = 0;
+        for (const { blobs, resolve } of batches) resolve(results.slice(offset, (offset += blobs.length)));
       } catch (error) {
         for (const { reject } of batches) reject(error);
       }
@@ -56,14 +56,14 @@ export class SmallBlobBatcher {
     this.#isSending = false;
   }
 
-  #takeNext(): readonly Waiting[] {
+  #takeNext(): readonly PendingBatch[] {
     let [taken, count, sizeBytes] = [0, 0, 0];
-    for (const { blobs } of this.#waiting) {
+    for (const { blobs } of this.#pending) {
       count += blobs.length;
       for (const { bytes } of blobs) sizeBytes += bytes.length;
       if (taken > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;
       taken += 1;
     }
-    return this.#waiting.splice(0, taken);
+    return this.#pending.splice(0, taken);
   }
 }

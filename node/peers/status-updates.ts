@@ -8,36 +8,36 @@ import type { NodeStatus } from "./status.ts";
 
 export interface StatusUpdate {
   readonly wallMs: number;
-  readonly doorAtMs: number;
+  readonly trafficAtMs: number;
   readonly freeBytes: number;
 }
 
 const updateBytes = 24;
-const blank: StatusUpdate = { wallMs: 0, doorAtMs: 0, freeBytes: 0 };
+const zeroUpdate: StatusUpdate = { wallMs: 0, trafficAtMs: 0, freeBytes: 0 };
 
 /** The update that turns a status with the same `fingerprintOf` into this one. */
-export function updateOf({ wallMs = 0, door, freeBytes }: NodeStatus): StatusUpdate {
-  return { wallMs, doorAtMs: door?.atMs ?? 0, freeBytes };
+export function toStatusUpdate({ wallMs = 0, door, freeBytes }: NodeStatus): StatusUpdate {
+  return { wallMs, trafficAtMs: door?.atMs ?? 0, freeBytes };
 }
 
 /** The status with the update's values in the fields that it has. */
-export function updated(status: NodeStatus, { wallMs, doorAtMs, freeBytes }: StatusUpdate): NodeStatus {
+export function applyStatusUpdate(status: NodeStatus, { wallMs, trafficAtMs, freeBytes }: StatusUpdate): NodeStatus {
   const next = { ...status };
   next.freeBytes = freeBytes;
   if (status.wallMs !== undefined) next.wallMs = wallMs;
-  if (status.door !== undefined) next.door = { ...status.door, atMs: doorAtMs };
+  if (status.door !== undefined) next.door = { ...status.door, atMs: trafficAtMs };
   return next;
 }
 
 /** Equal for two statuses that differ only in what an update carries. */
 export function fingerprintOf(status: NodeStatus): string {
-  return JSON.stringify(updated(status, blank));
+  return JSON.stringify(applyStatusUpdate(status, zeroUpdate));
 }
 
-export function encodeStatusUpdate({ wallMs, doorAtMs, freeBytes }: StatusUpdate): Buffer {
+export function encodeStatusUpdate({ wallMs, trafficAtMs, freeBytes }: StatusUpdate): Buffer {
   const bytes = Buffer.allocUnsafe(updateBytes);
   bytes.writeDoubleBE(wallMs, 0);
-  bytes.writeDoubleBE(doorAtMs, 8);
+  bytes.writeDoubleBE(trafficAtMs, 8);
   bytes.writeDoubleBE(freeBytes, 16);
   return bytes;
 }
@@ -46,12 +46,13 @@ export function encodeStatusUpdate({ wallMs, doorAtMs, freeBytes }: StatusUpdate
 export function decodeStatusUpdate(bytes: Buffer): StatusUpdate | undefined {
   if (bytes.length < updateBytes) return undefined;
   const wallMs = bytes.readDoubleBE(0);
-  const doorAtMs = bytes.readDoubleBE(8);
+  const trafficAtMs = bytes.readDoubleBE(8);
   const freeBytes = bytes.readDoubleBE(16);
-  const isValid = isWhole(wallMs) && isWhole(Math.floor(doorAtMs)) && isWhole(freeBytes);
-  return isValid ? { wallMs, doorAtMs, freeBytes } : undefined;
+  const isValid =
+    isNonNegativeInteger(wallMs) && isNonNegativeInteger(Math.floor(trafficAtMs)) && isNonNegativeInteger(freeBytes);
+  return isValid ? { wallMs, trafficAtMs, freeBytes } : undefined;
 }
 
-function isWhole(value: number): boolean {
+function isNonNegativeInteger(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }

@@ -38,10 +38,10 @@ export type ReceivedFrame = StreamFrame | { readonly type: "unknown" };
 
 /** What is not understood is passed over, since any frame may be lost (`docs/decisions/0018`). */
 export function decodeStreamFrame(frame: Frame): ReceivedFrame {
-  return understood(frame) ?? { type: "unknown" };
+  return decodeKnownFrame(frame) ?? { type: "unknown" };
 }
 
-function understood({ type: kind, payload }: Frame): StreamFrame | undefined {
+function decodeKnownFrame({ type: kind, payload }: Frame): StreamFrame | undefined {
   switch (kind) {
     case frameTypes.raft: {
       const message = decodeRaftMessage(payload);
@@ -73,7 +73,7 @@ function decodeProposals(payload: Buffer): readonly Uint8Array[] | undefined {
   const count = reader.u32();
   if (count * 4 > reader.remaining) return undefined;
   const proposals: Uint8Array[] = [];
-  for (let at = 0; at < count && !reader.failed; at += 1) proposals.push(reader.raw(reader.u32()));
+  for (let index = 0; index < count && !reader.failed; index += 1) proposals.push(reader.raw(reader.u32()));
   return reader.failed ? undefined : proposals;
 }
 

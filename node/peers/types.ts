@@ -1,5 +1,5 @@
 import type { BlobId, ClusterId, Incarnation, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
-import type { Address, BlobFacts } from "../catalog/types.ts";
+import type { Address, BlobInfo } from "../catalog/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/holder.ts";
 import type { SmallBlob } from "../storage/types.ts";
@@ -23,9 +23,9 @@ export interface PeerDirectory {
   };
   peers(): readonly { readonly id: NodeId; readonly address: Address }[];
   /** Whether this node knows `nodeId` as a member in this `incarnation`. */
-  admits(nodeId: NodeId, incarnation: Incarnation): boolean;
+  isMember(nodeId: NodeId, incarnation: Incarnation): boolean;
   /** What answered at `address`, if anything did, was not `node`: `peers` may know of another one. */
-  missed(node: NodeId, address: Address): void;
+  reportUnreachable(node: NodeId, address: Address): void;
 }
 
 /** The long-lived streams, one to each peer, connected and reconnected by themselves. */
@@ -79,26 +79,26 @@ export interface PeerClient {
    * Small blobs from there, each verified, or its error, in the order of `blobs`: at most `maxBlobsPerRead`, with no
    * more bytes together than a batch may have. @throws what they all fail with, `peer-unreachable` also in the middle.
    */
-  readBlobs(from: NodeId, blobs: readonly BlobFacts[], signal: AbortSignal): AsyncIterable<BlobRead>;
+  readBlobs(from: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): AsyncIterable<BlobRead>;
   /**
-   * Has `on` read its replicas to their end; returns whether each is whole, in the order of `blobs`, at most
+   * Has `node` read its replicas to their end; returns whether each is whole, in the order of `blobs`, at most
    * `maxBlobsPerRead`.
    */
-  prove(on: NodeId, blobs: readonly BlobFacts[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
-  /** Asks `on` to copy the blob from `from`; resolves once it is durable there. */
-  askToPull(on: NodeId, from: NodeId, facts: BlobFacts): Promise<Staged>;
-  /** Asks `on` to make a blob with the bytes of its own replica of `source`. Nodes of older releases refuse it. */
-  askToCopy(on: NodeId, source: BlobId, facts: BlobFacts): Promise<Staged>;
+  verify(node: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
+  /** Asks `node` to copy the blob from `from`; resolves once it is durable there. */
+  requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<Staged>;
+  /** Asks `node` to make a blob with the bytes of its own replica of `source`. Nodes of older releases refuse it. */
+  requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<Staged>;
   /** As `LocalHolder.linkParts`, on that node. Nodes of older releases refuse it. */
-  linkParts(on: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
+  linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** Asks to remove blobs that no command can name any more. */
-  discard(on: NodeId, blobIds: readonly BlobId[]): Promise<void>;
+  discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
   /** The uploads that are kept there. Fails with `peer-unreachable` besides what the holder itself fails with. */
-  uploads(on: NodeId): UploadHolder;
+  uploads(node: NodeId): UploadHolder;
   /** The next chunk of a catalog snapshot. Resumable: `session` and `after` of the chunk before; both undefined to begin. */
-  snapshotChunk(from: NodeId, at: SnapshotCursor | undefined): Promise<SnapshotChunk>;
+  snapshotChunk(from: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk>;
   /** Fails every call to a silent `peer` with `peer-unreachable`. */
-  giveUp(peer: NodeId): void;
+  abortCalls(peer: NodeId): void;
   close(): Promise<void>;
 }
 
@@ -137,9 +137,9 @@ export interface SnapshotChunk {
 /** Where a node's snapshot chunks come from: frozen views of its catalog, one per session. */
 export interface SnapshotSource {
   /**
-   * The chunk after `at` for `peer`, or the first one. A session it does not know is answered with a new one, from the
+   * The chunk after `cursor` for `peer`, or the first one. A session it does not know is answered with a new one, from the
    * start. A peer has one session: with a new one, its former one ends.
    * @throws {DepositoError} `node-busy` while too many others are being served.
    */
-  chunk(peer: NodeId, at: SnapshotCursor | undefined): Promise<SnapshotChunk>;
+  chunk(peer: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk>;
 }

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { originOf } from "./encryption.ts";
+import { connectionKeyOf } from "./encryption.ts";
 
 /** Enough for what peers begin at once, and few of the files that a process may have open. */
 export const maxUnauthenticated = 512;
@@ -10,37 +10,37 @@ export const maxUnauthenticated = 512;
  */
 export class UnauthenticatedSockets {
   /** By address, then by address and port. */
-  readonly #waiting = new Map<string, Map<string, Socket>>();
+  readonly #byAddress = new Map<string, Map<string, Socket>>();
   #count = 0;
 
   add(socket: Socket): void {
     const { remoteAddress: address } = socket;
     if (address === undefined) return; // closed already
-    const origin = originOf(socket);
-    const others = this.#waiting.get(address) ?? new Map<string, Socket>();
-    this.#waiting.set(address, others.set(origin, socket));
+    const connectionKey = connectionKeyOf(socket);
+    const sockets = this.#byAddress.get(address) ?? new Map<string, Socket>();
+    this.#byAddress.set(address, sockets.set(connectionKey, socket));
     this.#count += 1;
-    socket.once("close", () => this.#forget(address, origin, socket));
-    if (this.#count > maxUnauthenticated) this.#endOldest();
+    socket.once("close", () => this.#forget(address, connectionKey, socket));
+    if (this.#count > maxUnauthenticated) this.#evictOldest();
   }
 
   /** The peer behind `socket`, or behind the encrypted connection over it, has proved itself. */
   remove(socket: Socket): void {
-    if (socket.remoteAddress !== undefined) this.#forget(socket.remoteAddress, originOf(socket));
+    if (socket.remoteAddress !== undefined) this.#forget(socket.remoteAddress, connectionKeyOf(socket));
   }
 
-  #endOldest(): void {
-    const [most] = [...this.#waiting.values()].sort((one, other) => other.size - one.size);
-    const [oldest] = most?.values() ?? [];
+  #evictOldest(): void {
+    const [busiest] = [...this.#byAddress.values()].sort((one, other) => other.size - one.size);
+    const [oldest] = busiest?.values() ?? [];
     oldest?.destroy();
   }
 
-  #forget(address: string, origin: string, only?: Socket): void {
-    const others = this.#waiting.get(address);
-    const socket = others?.get(origin);
-    if (others === undefined || socket === undefined || (only !== undefined && socket !== only)) return;
-    others.delete(origin);
-    if (others.size === 0) this.#waiting.delete(address);
+  #forget(address: string, connectionKey: string, expected?: Socket): void {
+    const sockets = this.#byAddress.get(address);
+    const socket = sockets?.get(connectionKey);
+    if (sockets === undefined || socket === undefined || (expected !== undefined && socket !== expected)) return;
+    sockets.delete(connectionKey);
+    if (sockets.size === 0) this.#byAddress.delete(address);
     this.#count -= 1;
   }
 }

@@ -56,7 +56,7 @@ export function votersOf(configuration: Configuration): readonly NodeId[] {
 }
 
 /** Whether this node alone is a quorum, so that no other disk has its term. */
-export function isAloneQuorum(configuration: Configuration, node: NodeId): boolean {
+export function isSoleVoter(configuration: Configuration, node: NodeId): boolean {
   const isNode = (voter: NodeId): boolean => voter === node;
   return configuration.voters.every(isNode) && configuration.outgoing.every(isNode);
 }

@@ -3,7 +3,7 @@ import { invariant } from "../base/invariant.ts";
 import type { Effects, Entry, Envelope, HardState, Leadership, RaftMessage } from "./types.ts";
 
 /** Collects the effects of one step. */
-export class EffectsDraft {
+export class EffectsBuilder {
   readonly #append: Entry[] = [];
   readonly #messages: Envelope[] = [];
   readonly #messagesAfterSync: Envelope[] = [];
@@ -13,7 +13,7 @@ export class EffectsDraft {
   refusedProposals: Effects["refusedProposals"];
   refusedMembership: Effects["refusedMembership"];
   snapshotNeeded: Effects["snapshotNeeded"];
-  contradicted: Effects["contradicted"];
+  contradicted: Effects["committedConflict"];
 
   append(entries: readonly Entry[]): void {
     const [last, first] = [this.#append.at(-1), entries[0]];
@@ -45,7 +45,7 @@ export class EffectsDraft {
   }
 
   /** The finished record; the draft is used for one step only. */
-  finish(rest: {
+  build(rest: {
     readonly hardState: HardState | undefined;
     readonly commitIndex: LogIndex;
     readonly committed: readonly Entry[];
@@ -66,7 +66,7 @@ export class EffectsDraft {
       refusedMembership: this.refusedMembership,
       loads: this.#loads,
       snapshotNeeded: this.snapshotNeeded,
-      contradicted: this.contradicted,
+      committedConflict: this.contradicted,
     };
   }
 }

@@ -8,18 +8,18 @@
 import { type NodeId, type Term, term } from "../base/ids.ts";
 import { votersOf } from "./configuration.ts";
 import { becomeLeader } from "./leader.ts";
-import { hasAllOf } from "./lost-promises.ts";
+import { isCandidateUpToDate } from "./lost-promises.ts";
 import { countVotes } from "./quorum.ts";
 import { becomeFollower, setLeader } from "./roles.ts";
 import {
-  hearsLeader,
-  hurryElection,
-  isHurrying,
+  hasLiveLeader,
+  isFastElection,
   isPromotable,
   type RaftState,
   raiseTerm,
   resetElectionTimer,
-  retryElection,
+  scheduleElectionRetry,
+  scheduleFastElection,
   send,
   sendAfterSync,
 } from "./state.ts";
@@ -28,8 +28,8 @@ import type { RaftMessage } from "./types.ts";
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
 /** No leader was heard for an election timeout, or a vote brought no result in time. */
-export function electionTimedOut(state: RaftState): void {
-  if (state.role === "candidate" && !isHurrying(state)) state.vainElections += 1;
+export function onElectionTimeout(state: RaftState): void {
+  if (state.role === "candidate" && !isFastElection(state)) state.failedElections += 1;
   if (isPromotable(state)) return startPreVote(state);
   setLeader(state, undefined);
   resetElectionTimer(state);
@@ -40,10 +40,10 @@ export function electionTimedOut(state: RaftState): void {
  * because the others notice at the same moment, and the vote must not be split. Nodes that still hear the leader refuse
  * their vote as usual.
  */
-export function leaderRefused(state: RaftState): void {
+export function onLeaderDown(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   setLeader(state, undefined);
-  state.hurryUntilMs = state.nowMs + 2 * timeoutMs;
+  state.fastElectionUntilMs = state.nowMs + 2 * timeoutMs;
   state.electionDeadlineMs = state.nowMs + (timeoutMs / 10) * random();
 }
 
@@ -54,7 +54,7 @@ function startPreVote(state: RaftState): void {
   state.votes = new Map([[state.options.id, true]]);
   if (countVotes(state.configurations.current, state.votes) === "won") return startElection(state, { transfer: false });
   const request = { type: "pre-vote-request", term: nextTerm(state), last: state.log.last } as const;
-  for (const voter of othersWhoVote(state)) send(state, voter, request);
+  for (const voter of otherVoters(state)) send(state, voter, request);
 }
 
 /** Stands for election in the next term (§5.2). With `transfer`, because the leader asked for it. */
@@ -66,31 +66,31 @@ export function startElection(state: RaftState, { transfer }: { readonly transfe
   setLeader(state, undefined);
   resetElectionTimer(state);
   // Unlike a pre-vote, a vote waits for the voters' disks.
-  if (isHurrying(state)) state.electionDeadlineMs = state.nowMs + timeoutMs * (0.25 + 0.25 * random());
-  state.awaited = othersWhoVote(state).filter((voter) => transfer || state.votes.get(voter) === true);
+  if (isFastElection(state)) state.electionDeadlineMs = state.nowMs + timeoutMs * (0.25 + 0.25 * random());
+  state.awaitedVoters = otherVoters(state).filter((voter) => transfer || state.votes.get(voter) === true);
   state.votes = new Map([[id, true]]);
   if (countVotes(state.configurations.current, state.votes) === "won") return becomeLeader(state);
   // The own vote is counted, so it must be durable before any node can answer.
   const request = { type: "vote-request", term: state.term, last: state.log.last, transfer } as const;
-  for (const voter of othersWhoVote(state)) sendAfterSync(state, voter, request);
+  for (const voter of otherVoters(state)) sendAfterSync(state, voter, request);
 }
 
-function nextTerm({ term: present, options }: RaftState): Term {
-  return term(Math.max(present + 1, options.termFloor));
+function nextTerm({ term: current, options }: RaftState): Term {
+  return term(Math.max(current + 1, options.termFloor));
 }
 
-function othersWhoVote(state: RaftState): readonly NodeId[] {
+function otherVoters(state: RaftState): readonly NodeId[] {
   return votersOf(state.configurations.current).filter((voter) => voter !== state.options.id);
 }
 
 /** Answers whether this node would vote for `from`; neither term nor vote changes here. */
 export function onPreVoteRequest(state: RaftState, from: NodeId, request: Message<"pre-vote-request">): void {
-  const isGoodEnough = hasAllOf(state, request.last);
-  if (!isGoodEnough && !hearsLeader(state)) state.isCalledUpon = true;
-  const granted = !hearsLeader(state) && request.term > state.term && isGoodEnough;
+  const isUpToDate = isCandidateUpToDate(state, request.last);
+  if (!isUpToDate && !hasLiveLeader(state)) state.sawStaleCandidate = true;
+  const granted = !hasLiveLeader(state) && request.term > state.term && isUpToDate;
   // A refusal carries this node's term, so that a candidate that fell behind catches up instead of asking forever.
   send(state, from, { type: "pre-vote-response", term: granted ? request.term : state.term, granted });
-  if (granted && state.role === "follower" && isHurrying(state)) hurryElection(state);
+  if (granted && state.role === "follower" && isFastElection(state)) scheduleFastElection(state);
 }
 
 export function onPreVoteResponse(state: RaftState, from: NodeId, response: Message<"pre-vote-response">): void {
@@ -109,8 +109,8 @@ export function onPreVoteResponse(state: RaftState, from: NodeId, response: Mess
 
 /** At most one vote a term, and only for a log at least as up to date as what this node holds or promised (§5.2, §5.4.1). */
 export function onVoteRequest(state: RaftState, from: NodeId, request: Message<"vote-request">): void {
-  const isFree = state.votedFor === from || (state.votedFor === undefined && state.leader === undefined);
-  const granted = isFree && hasAllOf(state, request.last);
+  const canVote = state.votedFor === from || (state.votedFor === undefined && state.leader === undefined);
+  const granted = canVote && isCandidateUpToDate(state, request.last);
   if (granted) {
     if (state.role !== "follower") becomeFollower(state, state.term, undefined);
     state.votedFor = from;
@@ -129,9 +129,9 @@ export function onVoteResponse(state: RaftState, from: NodeId, response: Message
     case "lost":
       return becomeFollower(state, state.term, undefined);
     case "pending":
-      if (isHurrying(state)) {
-        if (!response.granted) hurryElection(state);
-      } else if (state.awaited.every((voter) => state.votes.has(voter))) retryElection(state);
+      if (isFastElection(state)) {
+        if (!response.granted) scheduleFastElection(state);
+      } else if (state.awaitedVoters.every((voter) => state.votes.has(voter))) scheduleElectionRetry(state);
   }
 }
 

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { hearLeader } from "./roles.ts";
+import { onLeaderContact } from "./roles.ts";
 import { commitThrough, type RaftState, send, sendAfterSync } from "./state.ts";
 import type { Entry, LogPosition, RaftMessage } from "./types.ts";
 
@@ -8,13 +8,13 @@ type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Ty
 
 /** Appends the leader's entries if the logs agree up to there (§5.3). */
 export function onAppendRequest(state: RaftState, from: NodeId, request: Message<"append-request">): void {
-  hearLeader(state, from);
+  onLeaderContact(state, from);
   checkContiguous(request);
   const { log } = state;
-  state.effects.contradicted = contradictedBy(state, request);
+  state.effects.contradicted = findCommittedConflict(state, request);
   // Only voters that lost acknowledged entries can have elected this leader: it may replace nothing here.
   if (state.effects.contradicted !== undefined) return;
-  const { previous, entries } = afterCommitted(state, request);
+  const { previous, entries } = skipCommitted(state, request);
   if (!log.matches(previous)) return reject(state, from, previous);
   const lastNew = logIndex(previous.index + entries.length);
   // Only a conflict truncates: a late copy of an older append must not take away what was acknowledged since.
@@ -25,30 +25,33 @@ export function onAppendRequest(state: RaftState, from: NodeId, request: Message
 }
 
 function checkContiguous({ term, previous, entries }: Message<"append-request">): void {
-  let before = previous;
+  let preceding = previous;
   for (const entry of entries) {
-    const { index, term: beforeTerm } = before;
+    const { index, term: precedingTerm } = preceding;
     invariant(entry.index === index + 1, () => `entry ${entry.index} sent after ${index}`);
-    invariant(entry.term >= beforeTerm && entry.term <= term, () => `term ${entry.term} sent after ${beforeTerm}`);
-    before = entry;
+    invariant(
+      entry.term >= precedingTerm && entry.term <= term,
+      () => `term ${entry.term} sent after ${precedingTerm}`,
+    );
+    preceding = entry;
   }
 }
 
 /** The first committed entry that differs from the leader's at the same index. */
-function contradictedBy(
+function findCommittedConflict(
   { log, commitIndex }: RaftState,
   { previous, entries }: Pick<Message<"append-request">, "previous" | "entries">,
 ): LogPosition | undefined {
   for (const { index, term } of [previous, ...entries]) {
     if (index > commitIndex) return undefined;
-    const held = log.termAt(index);
-    if (held !== undefined && held !== term) return { index, term: held };
+    const localTerm = log.termAt(index);
+    if (localTerm !== undefined && localTerm !== term) return { index, term: localTerm };
   }
   return undefined;
 }
 
 /** The request without entries that are committed here, which the leader's log has too (LeaderCompleteness). */
-function afterCommitted(
+function skipCommitted(
   { log, commitIndex }: RaftState,
   { previous, entries }: Message<"append-request">,
 ): { readonly previous: LogPosition; readonly entries: readonly Entry[] } {
@@ -65,7 +68,7 @@ function replaceFrom(state: RaftState, entries: readonly Entry[]): void {
     configurations.truncateFrom(first.index);
   }
   log.append(entries);
-  configurations.adopt(entries);
+  configurations.append(entries);
   state.effects.append(entries);
 }
 
@@ -75,7 +78,7 @@ function replaceFrom(state: RaftState, entries: readonly Entry[]): void {
  */
 function reject(state: RaftState, from: NodeId, previous: LogPosition): void {
   const { log, commitIndex } = state;
-  const found = log.lastNotBeyond(previous);
+  const found = log.findConflictByTerm(previous);
   const hint = found === undefined || found.index < commitIndex ? log.positionAt(commitIndex) : found;
   const result = { type: "rejected", previousIndex: previous.index, hint } as const;
   sendAfterSync(state, from, { type: "append-response", term: state.term, result });
@@ -94,7 +97,7 @@ export function onCommitNotice(
   { commitIndex, commitTerm }: Pick<Message<"commit-notice">, "commitIndex" | "commitTerm">,
 ): void {
   const { log } = state;
-  hearLeader(state, from);
+  onLeaderContact(state, from);
   if (commitIndex <= state.commitIndex) return;
   if (log.matches({ index: commitIndex, term: commitTerm })) commitThrough(state, commitIndex);
   else {
@@ -118,8 +121,8 @@ export function onInstallSnapshotRequest(
   from: NodeId,
   { snapshot }: Message<"install-snapshot-request">,
 ): void {
-  hearLeader(state, from);
-  state.effects.contradicted = contradictedBy(state, { previous: snapshot, entries: [] });
+  onLeaderContact(state, from);
+  state.effects.contradicted = findCommittedConflict(state, { previous: snapshot, entries: [] });
   if (state.effects.contradicted !== undefined) return;
   // A snapshot stands for committed entries only, so a log that reaches it may commit that far.
   if (snapshot.index > state.commitIndex && state.log.matches(snapshot)) commitThrough(state, snapshot.index);
@@ -130,8 +133,8 @@ export function onInstallSnapshotRequest(
 /** Entries up to `index` are applied. */
 export function noteApplied(state: RaftState, index: LogIndex): void {
   if (index <= state.applied) return;
-  invariant(index <= state.handedOut, () => `applied ${index}, handed out ${state.handedOut}`);
+  invariant(index <= state.emittedIndex, () => `applied ${index}, handed out ${state.emittedIndex}`);
   state.applied = index;
-  state.log.appliedThrough(index);
-  state.configurations.settleThrough(index);
+  state.log.markApplied(index);
+  state.configurations.compactThrough(index);
 }

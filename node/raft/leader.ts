@@ -1,27 +1,27 @@
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { votersOf } from "./configuration.ts";
-import { endRestIfBusy } from "./heartbeats.ts";
+import { wakeIfBusy } from "./heartbeats.ts";
 import { entryBytes } from "./log.ts";
-import { continueChange, endChange, followMembers } from "./membership.ts";
-import { appendOwn } from "./own-entries.ts";
+import { continueChange, finishChange, trackMembers } from "./membership.ts";
+import { appendAsLeader } from "./own-entries.ts";
 import { isQuorum, reachedByQuorum } from "./quorum.ts";
 import { type Read, ReadRounds } from "./read-index.ts";
 import { sendAppends, sendCommit, sendHeartbeat } from "./replicate.ts";
 import { setLeader } from "./roles.ts";
-import { commitThrough, type Leading, type RaftState, send } from "./state.ts";
+import { commitThrough, type LeaderState, type RaftState, send } from "./state.ts";
 import { continueTransfer } from "./transfer.ts";
 import type { RaftMessage } from "./types.ts";
 
 /** A quorum voted: lead, and append an entry of the own term, without which nothing older may be committed (§8). */
 export function becomeLeader(state: RaftState): void {
   const { options, log, nowMs } = state;
-  invariant(state.role === "candidate" && state.doubt === undefined, () => `${state.role} becomes leader`);
+  invariant(state.role === "candidate" && state.lostAck === undefined, () => `${state.role} becomes leader`);
   state.role = "leader";
   state.votes = new Map();
-  state.isCalledUpon = false;
+  state.sawStaleCandidate = false;
   setLeader(state, options.id);
-  const leading: Leading = {
+  const leaderState: LeaderState = {
     progress: new Map(),
     departing: [],
     reads: new ReadRounds(),
@@ -31,99 +31,100 @@ export function becomeLeader(state: RaftState): void {
     transfer: undefined,
     synced: { index: log.persisted, atMs: nowMs },
   };
-  state.leading = leading;
-  followMembers(state, leading);
-  appendOwn(state, leading, "noop", [new Uint8Array()]);
+  state.leaderState = leaderState;
+  trackMembers(state, leaderState);
+  appendAsLeader(state, leaderState, "noop", [new Uint8Array()]);
 }
 
 /** Appends commands, all or none; the reason when none. */
 export function propose(state: RaftState, commands: readonly Uint8Array[], proposers: readonly NodeId[]): void {
-  const { leading, options } = state;
+  const { leaderState, options } = state;
   if (commands.length === 0) return;
-  if (leading === undefined || leading.transfer !== undefined) {
+  if (leaderState === undefined || leaderState.transfer !== undefined) {
     state.effects.refusedProposals = "not-leader";
     return;
   }
   let bytes = 0;
   for (const command of commands) bytes += command.byteLength;
   // When nothing is uncommitted, a command of any size is accepted.
-  if (leading.uncommittedBytes > 0 && leading.uncommittedBytes + bytes > options.maxUncommittedBytes) {
+  if (leaderState.uncommittedBytes > 0 && leaderState.uncommittedBytes + bytes > options.maxUncommittedBytes) {
     state.effects.refusedProposals = "too-many-uncommitted";
     return;
   }
-  appendOwn(state, leading, "command", commands);
-  for (const proposer of proposers) leading.progress.get(proposer)?.awaitCommit(state.log.last.index);
+  appendAsLeader(state, leaderState, "command", commands);
+  for (const proposer of proposers) leaderState.progress.get(proposer)?.awaitCommit(state.log.last.index);
 }
 
 /** Ends each step of a leader: commits what a quorum has, and sends what is due. */
-export function lead(state: RaftState, leading: Leading): void {
-  advanceCommit(state, leading);
-  continueChange(state, leading);
-  for (const [peer, progress] of leading.progress) sendAppends(state, peer, progress);
-  advanceReads(state, leading);
-  for (const [peer, progress] of leading.progress) sendCommit(state, peer, progress);
-  continueTransfer(state, leading);
-  endChange(state, leading);
-  endRestIfBusy(state, leading);
+export function finishLeaderStep(state: RaftState, leaderState: LeaderState): void {
+  advanceCommit(state, leaderState);
+  continueChange(state, leaderState);
+  for (const [peer, progress] of leaderState.progress) sendAppends(state, peer, progress);
+  advanceReads(state, leaderState);
+  for (const [peer, progress] of leaderState.progress) sendCommit(state, peer, progress);
+  continueTransfer(state, leaderState);
+  finishChange(state, leaderState);
+  wakeIfBusy(state, leaderState);
 }
 
-function advanceCommit(state: RaftState, leading: Leading): void {
+function advanceCommit(state: RaftState, leaderState: LeaderState): void {
   const { options, log, configurations, commitIndex } = state;
   if (commitIndex === log.last.index) return;
   const matchOf = (node: NodeId): LogIndex =>
-    node === options.id ? log.persisted : (leading.progress.get(node)?.matchIndex ?? logIndex(0));
+    node === options.id ? log.persisted : (leaderState.progress.get(node)?.matchIndex ?? logIndex(0));
   const reached = logIndex(reachedByQuorum(configurations.current, matchOf));
   // An entry of an older term may sit on a majority and still be overwritten (§5.4.2, figure 8).
   if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
-  for (const entry of log.between(logIndex(commitIndex + 1), reached)) leading.uncommittedBytes -= entryBytes(entry);
+  for (const entry of log.between(logIndex(commitIndex + 1), reached))
+    leaderState.uncommittedBytes -= entryBytes(entry);
   commitThrough(state, reached);
 }
 
 /** Registers a read for the next round. */
-export function registerRead(state: RaftState, leading: Leading, read: Read): void {
-  if (!leading.reads.add(read)) answerRead(state, read, undefined);
+export function registerRead(state: RaftState, leaderState: LeaderState, read: Read): void {
+  if (!leaderState.reads.add(read)) respondToRead(state, read, undefined);
 }
 
 /** Another node's read: answered at once where the question itself completes a quorum, which it does among three voters. */
 export function onReadIndexRequest(
   state: RaftState,
-  leading: Leading,
+  leaderState: LeaderState,
   from: NodeId,
   { position }: Extract<RaftMessage, { type: "read-index-request" }>,
 ): void {
   const { options, configurations, commitIndex } = state;
   const read = { from, position };
   const isConfirmed = isQuorum(configurations.current, (node) => node === options.id || node === from);
-  if (isConfirmed && knowsCommitted(state)) answerRead(state, read, commitIndex);
-  else registerRead(state, leading, read);
+  if (isConfirmed && hasCommittedInTerm(state)) respondToRead(state, read, commitIndex);
+  else registerRead(state, leaderState, read);
 }
 
 /** Before an entry of the own term is committed, the commit index may lag behind what older leaders committed (§8). */
-function knowsCommitted({ log, commitIndex, term }: RaftState): boolean {
+function hasCommittedInTerm({ log, commitIndex, term }: RaftState): boolean {
   return log.termAt(commitIndex) === term;
 }
 
-function advanceReads(state: RaftState, leading: Leading): void {
+function advanceReads(state: RaftState, leaderState: LeaderState): void {
   const { options, configurations, commitIndex } = state;
-  const { reads, progress } = leading;
-  if (!reads.isUnderWay && !reads.isWaiting) return;
+  const { reads, progress } = leaderState;
+  if (!reads.isInFlight && !reads.isWaiting) return;
   const confirmedBy = (node: NodeId): number =>
     node === options.id ? reads.round : (progress.get(node)?.confirmedRound ?? 0);
   for (;;) {
-    const confirmed = reads.confirmed(reachedByQuorum(configurations.current, confirmedBy));
-    for (const read of confirmed?.reads ?? []) answerRead(state, read, confirmed?.readIndex);
-    if (reads.isUnderWay || !reads.isWaiting || !knowsCommitted(state)) return;
-    reads.begin(commitIndex);
+    const confirmed = reads.takeConfirmed(reachedByQuorum(configurations.current, confirmedBy));
+    for (const read of confirmed?.reads ?? []) respondToRead(state, read, confirmed?.readIndex);
+    if (reads.isInFlight || !reads.isWaiting || !hasCommittedInTerm(state)) return;
+    reads.startRound(commitIndex);
     for (const voter of votersOf(configurations.current)) {
-      const each = progress.get(voter);
-      if (each !== undefined) sendHeartbeat(state, leading, voter, each);
+      const voterProgress = progress.get(voter);
+      if (voterProgress !== undefined) sendHeartbeat(state, leaderState, voter, voterProgress);
     }
   }
 }
 
-function answerRead(state: RaftState, { from, position }: Read, readIndex: LogIndex | undefined): void {
-  const { options, term, log, leading } = state;
-  if (readIndex !== undefined) leading?.progress.get(from)?.awaitCommit(readIndex);
+function respondToRead(state: RaftState, { from, position }: Read, readIndex: LogIndex | undefined): void {
+  const { options, term, log, leaderState } = state;
+  if (readIndex !== undefined) leaderState?.progress.get(from)?.awaitCommit(readIndex);
   if (from !== options.id)
     return send(state, from, { type: "read-index-response", term, position, readIndex, lastIndex: log.last.index });
   if (readIndex === undefined) state.effects.refuseRead(position);

@@ -1,6 +1,6 @@
 import type { LogPosition } from "./types.ts";
 
 /** Whether a log that ends at `position` is at least as up to date as one that ends at `other` (Raft §5.4.1). */
-export function isAtLeast(position: LogPosition, other: LogPosition): boolean {
+export function isUpToDateWith(position: LogPosition, other: LogPosition): boolean {
   return position.term > other.term || (position.term === other.term && position.index >= other.index);
 }

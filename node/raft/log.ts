@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex, type Term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { isAtLeast } from "./log-position.ts";
+import { isUpToDateWith } from "./log-position.ts";
 import { TermRuns } from "./term-runs.ts";
 import type { Entry, LogPosition } from "./types.ts";
 
@@ -55,8 +55,8 @@ export class RaftLog {
     this.#applied = applied;
     this.#persisted = lastIndex;
     this.#maxCachedBytes = start.maxCachedBytes;
-    for (const [at, entry] of entries.entries()) {
-      invariant(entry.index === applied + 1 + at, () => `entry ${entry.index} read as ${applied + 1 + at}`);
+    for (const [offset, entry] of entries.entries()) {
+      invariant(entry.index === applied + 1 + offset, () => `entry ${entry.index} read as ${applied + 1 + offset}`);
       invariant(entry.term === this.#runs.termAt(entry.index), () => `entry ${entry.index} has term ${entry.term}`);
       this.#cached.push(entry);
     }
@@ -91,13 +91,13 @@ export class RaftLog {
   }
 
   /** See {@link TermRuns.lastNotBeyond}: what the fast back-up of §5.3 looks for, on both sides. */
-  lastNotBeyond(position: LogPosition): LogPosition | undefined {
-    return this.#runs.lastNotBeyond(position.index, position.term);
+  findConflictByTerm(position: LogPosition): LogPosition | undefined {
+    return this.#runs.findConflictByTerm(position.index, position.term);
   }
 
   /** Whether a log that ends at `position` is at least as up to date as this one (§5.4.1). */
-  isNotAheadOf(position: LogPosition): boolean {
-    return isAtLeast(position, this.last);
+  isAtOrBehind(position: LogPosition): boolean {
+    return isUpToDateWith(position, this.last);
   }
 
   append(entries: readonly Entry[]): void {
@@ -116,15 +116,19 @@ export class RaftLog {
     this.#runs.truncateFrom(index);
     this.#persisted = logIndex(Math.min(this.#persisted, index - 1));
     // A later leader may append the same position again, and the sync of the first append must not count for the second.
-    this.#unsynced = this.#unsynced.map((each) => (each.last.index < index ? each : { ...each, rewritten: true }));
+    this.#unsynced = this.#unsynced.map((pending) =>
+      pending.last.index < index ? pending : { ...pending, rewritten: true },
+    );
   }
 
   /** The driver synced everything up to `last`; ignored when that was rewritten meanwhile. */
-  syncedThrough(last: LogPosition): void {
-    const at = this.#unsynced.findIndex((each) => each.last.index === last.index && each.last.term === last.term);
-    if (at < 0) return;
-    const rewritten = this.#unsynced[at]?.rewritten === true;
-    this.#unsynced.splice(0, at + 1);
+  markSynced(last: LogPosition): void {
+    const offset = this.#unsynced.findIndex(
+      (pending) => pending.last.index === last.index && pending.last.term === last.term,
+    );
+    if (offset < 0) return;
+    const rewritten = this.#unsynced[offset]?.rewritten === true;
+    this.#unsynced.splice(0, offset + 1);
     if (rewritten || !this.matches(last)) return;
     this.#persisted = logIndex(Math.max(this.#persisted, last.index));
   }
@@ -150,7 +154,7 @@ export class RaftLog {
   }
 
   /** Entries up to `index` are applied: their bytes may go. */
-  appliedThrough(index: LogIndex): void {
+  markApplied(index: LogIndex): void {
     if (index <= this.#applied) return;
     for (const entry of this.between(logIndex(this.#applied + 1), index)) this.#appliedBytes += entryBytes(entry);
     this.#applied = index;

@@ -29,23 +29,23 @@
  * reads when it starts.
  */
 import { type LogIndex, logIndex } from "../base/ids.ts";
-import { isAtLeast } from "./log-position.ts";
+import { isUpToDateWith } from "./log-position.ts";
 import type { RaftState } from "./state.ts";
 import type { LogPosition } from "./types.ts";
 
 /** Whether a log that ends at `last` has all that this node holds or promised, so that it may get the node's vote. */
-export function hasAllOf({ log, doubt }: RaftState, last: LogPosition): boolean {
-  return log.isNotAheadOf(last) && (doubt === undefined || isAtLeast(last, doubt));
+export function isCandidateUpToDate({ log, lostAck }: RaftState, last: LogPosition): boolean {
+  return log.isAtOrBehind(last) && (lostAck === undefined || isUpToDateWith(last, lostAck));
 }
 
 /** The leader of the current term, asked since this node started, says that its log ends at `lastIndex`. */
-export function learnLogEnd(state: RaftState, lastIndex: LogIndex): void {
-  const { doubt, term } = state;
-  if (doubt?.term === term) state.doubt = { term, index: logIndex(Math.min(doubt.index, lastIndex)) };
+export function capLostAck(state: RaftState, lastIndex: LogIndex): void {
+  const { lostAck, term } = state;
+  if (lostAck?.term === term) state.lostAck = { term, index: logIndex(Math.min(lostAck.index, lastIndex)) };
 }
 
 /** Once per step: is all that was promised on this node's disk again? */
-export function settleDoubt(state: RaftState): void {
-  const { log, doubt } = state;
-  if (doubt !== undefined && isAtLeast(log.positionAt(log.persisted), doubt)) state.doubt = undefined;
+export function clearLostAckIfRestored(state: RaftState): void {
+  const { log, lostAck } = state;
+  if (lostAck !== undefined && isUpToDateWith(log.positionAt(log.persisted), lostAck)) state.lostAck = undefined;
 }

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { CatchUp } from "./catch-up.ts";
+import { CatchUpTracker } from "./catch-up.ts";
 
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
@@ -24,25 +24,25 @@ export class Progress {
   #lastAppendMs = Number.NEGATIVE_INFINITY;
   /** The number of the newest heartbeat when the last append left. */
   #lastAppendRound = Number.NEGATIVE_INFINITY;
-  #load: { readonly from: LogIndex; readonly askedMs: number } | undefined;
+  #load: { readonly from: LogIndex; readonly requestedMs: number } | undefined;
   readonly #maxInflight: number;
   /** How many appends may be under way: one after a loss, and one more for each that is acknowledged (as TCP's slow start). */
   #window: number;
-  readonly catchUp = new CatchUp();
-  #heardMs = Number.NEGATIVE_INFINITY;
+  readonly catchUp = new CatchUpTracker();
+  #lastResponseMs = Number.NEGATIVE_INFINITY;
   #silentSinceMs = Number.NEGATIVE_INFINITY;
   /** When the last heartbeat left for it. */
-  heartbeatMs = Number.NEGATIVE_INFINITY;
+  lastHeartbeatMs = Number.NEGATIVE_INFINITY;
   /** When it last got a notice in place of a heartbeat. */
-  noticeMs = Number.NEGATIVE_INFINITY;
+  lastNoticeMs = Number.NEGATIVE_INFINITY;
   /** The latest read round that the follower has answered. */
   confirmedRound = 0;
   /** The highest commit index the follower can have learned from what was sent. */
-  toldCommit: LogIndex = logIndex(0);
+  sentCommit: LogIndex = logIndex(0);
   /** The follower waits to learn that the log is committed up to here. */
   #awaitedCommit: LogIndex = logIndex(0);
   /** Something sent may be lost: send an append that finds out, without the same entries again. */
-  nudge = false;
+  needsProbe = false;
 
   constructor(options: { readonly nextIndex: number; readonly maxInflight: number }) {
     this.#nextIndex = logIndex(options.nextIndex);
@@ -65,13 +65,13 @@ export class Progress {
   get lastAppendRound(): number {
     return this.#lastAppendRound;
   }
-  get load(): { readonly from: LogIndex; readonly askedMs: number } | undefined {
+  get load(): { readonly from: LogIndex; readonly requestedMs: number } | undefined {
     return this.#load;
   }
 
   /** When the follower was last heard. */
-  get heardMs(): number {
-    return this.#heardMs;
+  get lastResponseMs(): number {
+    return this.#lastResponseMs;
   }
 
   /** When it was first asked for an answer since then; infinite if it was not, as at rest. */
@@ -79,13 +79,13 @@ export class Progress {
     return this.#silentSinceMs;
   }
 
-  heard(nowMs: number): void {
-    this.#heardMs = nowMs;
+  onResponse(nowMs: number): void {
+    this.#lastResponseMs = nowMs;
     this.#silentSinceMs = Number.POSITIVE_INFINITY;
   }
 
   /** A message has left that the follower must answer. */
-  asked(nowMs: number): void {
+  onRequestSent(nowMs: number): void {
     this.#silentSinceMs = Math.min(this.#silentSinceMs, nowMs);
   }
 
@@ -96,7 +96,7 @@ export class Progress {
 
   /** Whether the follower waits for a commit index that it was not sent yet. */
   get isAwaitingCommit(): boolean {
-    return this.toldCommit < this.#awaitedCommit;
+    return this.sentCommit < this.#awaitedCommit;
   }
 
   /** The follower cannot go on before it has applied the log up to `index`. */
@@ -105,24 +105,24 @@ export class Progress {
   }
 
   /** Whether an append may leave now; `lastIndex` is the leader's. */
-  maySend(lastIndex: LogIndex): boolean {
+  canSend(lastIndex: LogIndex): boolean {
     if (this.#load !== undefined) return false;
     switch (this.#state) {
       case "probe":
-        return this.nudge || !this.#probing;
+        return this.needsProbe || !this.#probing;
       case "replicate":
-        return this.nudge || (this.#nextIndex <= lastIndex && this.#inflight.length < this.#window);
+        return this.needsProbe || (this.#nextIndex <= lastIndex && this.#inflight.length < this.#window);
       case "snapshot":
         return false;
     }
   }
 
   /** An append of `count` entries from `nextIndex` on has left, after the heartbeat `round`. */
-  sent(count: number, nowMs: number, round: number): void {
-    this.asked(nowMs);
+  onAppendSent(count: number, nowMs: number, round: number): void {
+    this.onRequestSent(nowMs);
     this.#lastAppendMs = nowMs;
     this.#lastAppendRound = round;
-    this.nudge = false;
+    this.needsProbe = false;
     if (this.#state === "probe") this.#probing = true;
     if (this.#state !== "replicate" || count === 0) return;
     const last = logIndex(this.#nextIndex + count - 1);
@@ -131,82 +131,82 @@ export class Progress {
   }
 
   /** The follower holds everything up to `index`; `base` is where the leader's log begins. True when that is news. */
-  matched(index: LogIndex, base: LogIndex): boolean {
-    const news = index > this.#matchIndex;
-    if (news) this.#matchIndex = index;
+  onMatched(index: LogIndex, base: LogIndex): boolean {
+    const hasAdvanced = index > this.#matchIndex;
+    if (hasAdvanced) this.#matchIndex = index;
     this.#nextIndex = logIndex(Math.max(this.#nextIndex, this.#matchIndex + 1));
     const acknowledged = this.#inflight.findLastIndex((last) => last <= index);
     this.#inflight.splice(0, acknowledged + 1);
     this.#window = Math.min(this.#window + acknowledged + 1, this.#maxInflight);
-    const knowsWhere = this.#state === "probe" || (this.#state === "snapshot" && this.#matchIndex >= base);
-    if (knowsWhere) this.#enter("replicate", logIndex(this.#matchIndex + 1));
-    return news;
+    const isMatchKnown = this.#state === "probe" || (this.#state === "snapshot" && this.#matchIndex >= base);
+    if (isMatchKnown) this.#transition("replicate", logIndex(this.#matchIndex + 1));
+    return hasAdvanced;
   }
 
   /**
-   * The follower has no match at `previousIndex`; `guess` is where it may have one, `held` where its log ends or was
+   * The follower has no match at `previousIndex`; `guess` is where it may have one, `followerIndex` where its log ends or was
    * known to agree. Stale answers are ignored (false).
    */
-  rejected(previousIndex: LogIndex, guess: LogIndex, held: LogIndex): boolean {
+  onRejected(previousIndex: LogIndex, guess: LogIndex, followerIndex: LogIndex): boolean {
     if (this.#state === "snapshot") return false;
-    if (held < this.#matchIndex) {
+    if (followerIndex < this.#matchIndex) {
       // It lost acknowledged entries, or the message is late: to assume less costs one round, never safety.
       this.#matchIndex = logIndex(0);
-      this.#enter("probe", logIndex(guess + 1));
+      this.#transition("probe", logIndex(guess + 1));
       return true;
     }
     if (this.#state === "replicate") {
       if (previousIndex <= this.#matchIndex) return false;
       // The rest of the window may still wait for a slow link, and each of its answers could send another one.
       this.#window = 1;
-      this.#enter("probe", logIndex(this.#matchIndex + 1));
+      this.#transition("probe", logIndex(this.#matchIndex + 1));
       return true;
     }
     if (previousIndex !== this.#nextIndex - 1) return false;
-    this.#enter("probe", logIndex(Math.max(Math.min(previousIndex, guess + 1), this.#matchIndex + 1)));
+    this.#transition("probe", logIndex(Math.max(Math.min(previousIndex, guess + 1), this.#matchIndex + 1)));
     return true;
   }
 
   /** The connection broke: whatever is under way may be lost. */
-  unreachable(): void {
-    this.asked(this.#heardMs);
-    if (this.#state === "replicate") this.#enter("probe", logIndex(this.#matchIndex + 1));
+  onUnreachable(): void {
+    this.onRequestSent(this.#lastResponseMs);
+    if (this.#state === "replicate") this.#transition("probe", logIndex(this.#matchIndex + 1));
   }
 
   /**
    * The follower has answered the heartbeat `round`. Where that left after the last append, and this is unanswered for `afterMs`, it may
    * be lost, or be on its way for longer: heartbeats overtake it.
    */
-  answered(round: number, nowMs: number, afterMs: number, lastIndex: LogIndex): void {
+  onHeartbeatResponse(round: number, nowMs: number, afterMs: number, lastIndex: LogIndex): void {
     if (round > this.#lastAppendRound && nowMs - this.#lastAppendMs >= afterMs) this.suspectLoss(lastIndex);
   }
 
   /** What was sent may be lost. */
   suspectLoss(lastIndex: LogIndex): void {
-    if (this.#state === "probe" ? this.#probing : this.#matchIndex < lastIndex) this.nudge = true;
+    if (this.#state === "probe" ? this.#probing : this.#matchIndex < lastIndex) this.needsProbe = true;
   }
 
   /** The follower was told to pull a snapshot. */
   awaitSnapshot(nowMs: number): void {
-    if (this.#state !== "snapshot") this.#enter("snapshot", this.#nextIndex);
+    if (this.#state !== "snapshot") this.#transition("snapshot", this.#nextIndex);
     this.#lastAppendMs = nowMs;
   }
 
-  loading(from: LogIndex, nowMs: number): void {
+  startLoad(from: LogIndex, nowMs: number): void {
     invariant(this.#load === undefined, () => `second load from ${from}, first from ${this.#load?.from}`);
-    this.#load = { from, askedMs: nowMs };
+    this.#load = { from, requestedMs: nowMs };
   }
 
-  loaded(): void {
+  finishLoad(): void {
     this.#load = undefined;
   }
 
-  #enter(state: ProgressState, nextIndex: LogIndex): void {
+  #transition(state: ProgressState, nextIndex: LogIndex): void {
     invariant(nextIndex > this.#matchIndex, () => `next ${nextIndex}, match ${this.#matchIndex}`);
     this.#state = state;
     this.#nextIndex = logIndex(Math.max(nextIndex, 1));
     this.#inflight = [];
     this.#probing = false;
-    this.nudge = false;
+    this.needsProbe = false;
   }
 }

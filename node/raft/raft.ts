@@ -11,11 +11,11 @@
 
 import { logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { isAloneQuorum, isVoter, membersOf } from "./configuration.ts";
-import { EffectsDraft } from "./effects.ts";
+import { isSoleVoter, isVoter, membersOf } from "./configuration.ts";
+import { EffectsBuilder } from "./effects.ts";
 import {
-  electionTimedOut,
-  leaderRefused,
+  onElectionTimeout,
+  onLeaderDown,
   onPreVoteRequest,
   onPreVoteResponse,
   onTimeoutNow,
@@ -30,9 +30,9 @@ import {
   onHeartbeatRequest,
   onInstallSnapshotRequest,
 } from "./follower.ts";
-import { beat } from "./heartbeats.ts";
-import { lead, onReadIndexRequest, propose, registerRead } from "./leader.ts";
-import { learnLogEnd, settleDoubt } from "./lost-promises.ts";
+import { onHeartbeatTick } from "./heartbeats.ts";
+import { finishLeaderStep, onReadIndexRequest, propose, registerRead } from "./leader.ts";
+import { capLostAck, clearLostAckIfRestored } from "./lost-promises.ts";
 import { changeMembership } from "./membership.ts";
 import { readExpiryMs } from "./read-index.ts";
 import { onAppendResponse, onEntriesLoaded, onHeartbeatResponse } from "./replicate.ts";
@@ -40,7 +40,7 @@ import { becomeFollower, isFromLeader, refuseRead } from "./roles.ts";
 import {
   createState,
   hardStateOf,
-  hearsLeader,
+  hasLiveLeader,
   isActive,
   isPromotable,
   leadershipOf,
@@ -67,20 +67,21 @@ import type {
 export class Raft implements ConsensusCore {
   readonly #state: RaftState;
   #hasStarted = false;
-  #toldHardState: HardState;
-  #toldLeadership: Leadership;
+  #reportedHardState: HardState;
+  #reportedLeadership: Leadership;
 
   constructor(options: RaftOptions) {
     this.#state = createState(options);
-    this.#toldHardState = options.hardState;
-    this.#toldLeadership = leadershipOf(this.#state);
+    this.#reportedHardState = options.hardState;
+    this.#reportedLeadership = leadershipOf(this.#state);
   }
 
   /** Due at once before the first step, which starts the timers. */
   get deadlineMs(): number {
     if (!this.#hasStarted) return 0;
-    const { leading, electionDeadlineMs, forwardedReads, options } = this.#state;
-    if (leading !== undefined) return leading.progress.size > 0 ? leading.heartbeatDueMs : Number.POSITIVE_INFINITY;
+    const { leaderState, electionDeadlineMs, forwardedReads, options } = this.#state;
+    if (leaderState !== undefined)
+      return leaderState.progress.size > 0 ? leaderState.heartbeatDueMs : Number.POSITIVE_INFINITY;
     return Math.min(electionDeadlineMs, forwardedReads.dueMs(options.heartbeatMs, readExpiryMs(options)));
   }
 
@@ -88,24 +89,28 @@ export class Raft implements ConsensusCore {
     const state = this.#state;
     invariant(nowMs >= state.nowMs, () => `the clock went from ${state.nowMs} to ${nowMs}`);
     state.nowMs = nowMs;
-    state.effects = new EffectsDraft();
+    state.effects = new EffectsBuilder();
     if (!this.#hasStarted) this.#start();
-    this.#take(input);
-    if (state.leading !== undefined) lead(state, state.leading);
-    settleDoubt(state);
-    return state.effects.finish({
-      committed: this.#handOut(),
+    this.#handleInput(input);
+    if (state.leaderState !== undefined) finishLeaderStep(state, state.leaderState);
+    clearLostAckIfRestored(state);
+    return state.effects.build({
+      committed: this.#takeCommitted(),
       commitIndex: state.commitIndex,
-      hardState: this.#hardStateNews(),
-      leadership: this.#leadershipNews(),
+      hardState: this.#hardStateChange(),
+      leadership: this.#leadershipChange(),
     });
   }
 
   status(): RaftStatus {
-    const { role, term, leader, commitIndex, applied, log, configurations, doubt, leading } = this.#state;
+    const { role, term, leader, commitIndex, applied, log, configurations, lostAck, leaderState } = this.#state;
     const progress = new Map<NodeId, ProgressStatus>();
-    leading?.progress.forEach((each, node) => {
-      progress.set(node, { matchIndex: each.matchIndex, state: each.state, isActive: isActive(this.#state, each) });
+    leaderState?.progress.forEach((follower, node) => {
+      progress.set(node, {
+        matchIndex: follower.matchIndex,
+        state: follower.state,
+        isActive: isActive(this.#state, follower),
+      });
     });
     return {
       role,
@@ -115,7 +120,7 @@ export class Raft implements ConsensusCore {
       applied,
       last: log.last,
       configuration: configurations.current,
-      lostPromises: doubt !== undefined,
+      lostAcks: lostAck !== undefined,
       progress,
     };
   }
@@ -125,11 +130,11 @@ export class Raft implements ConsensusCore {
     this.#hasStarted = true;
     resetElectionTimer(state);
     // No other node votes, so there is nothing to wait for.
-    if (isPromotable(state) && isAloneQuorum(state.configurations.current, state.options.id))
+    if (isPromotable(state) && isSoleVoter(state.configurations.current, state.options.id))
       startElection(state, { transfer: false });
   }
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     const state = this.#state;
     switch (input.type) {
       case "tick":
@@ -141,17 +146,17 @@ export class Raft implements ConsensusCore {
       case "read":
         return this.#read(input.position);
       case "log-persisted":
-        return state.log.syncedThrough(input.last);
+        return state.log.markSynced(input.last);
       case "applied":
         return noteApplied(state, input.index);
       case "trimmed":
         noteApplied(state, input.through);
         return state.log.trimThrough(input.through);
       case "entries-loaded":
-        if (state.leading !== undefined) onEntriesLoaded(state, state.leading, input.to, input.entries);
+        if (state.leaderState !== undefined) onEntriesLoaded(state, state.leaderState, input.to, input.entries);
         return;
       case "peer-refused":
-        return this.#peerRefused(input.peer);
+        return this.#onPeerRefused(input.peer);
       case "transfer-leadership":
         return transferLeadership(state, input.to);
       case "change-membership":
@@ -161,13 +166,13 @@ export class Raft implements ConsensusCore {
 
   #tick(): void {
     const state = this.#state;
-    const { nowMs, leading, leader, forwardedReads } = state;
+    const { nowMs, leaderState, leader, forwardedReads } = state;
     const { options } = state;
-    if (leading !== undefined) {
-      if (nowMs >= leading.heartbeatDueMs) beat(state, leading);
+    if (leaderState !== undefined) {
+      if (nowMs >= leaderState.heartbeatDueMs) onHeartbeatTick(state, leaderState);
       return;
     }
-    if (nowMs >= state.electionDeadlineMs) return electionTimedOut(state);
+    if (nowMs >= state.electionDeadlineMs) return onElectionTimeout(state);
     for (const position of forwardedReads.takeExpired(nowMs, readExpiryMs(options))) state.effects.refuseRead(position);
     if (leader === undefined) return;
     for (const position of forwardedReads.resend(nowMs, options.heartbeatMs)) this.#forwardRead(leader, position);
@@ -175,9 +180,9 @@ export class Raft implements ConsensusCore {
 
   #read(position: number): void {
     const state = this.#state;
-    const { leading, leader, forwardedReads, options, nowMs, commitIndex } = state;
+    const { leaderState, leader, forwardedReads, options, nowMs, commitIndex } = state;
     forwardedReads.register(position);
-    if (leading !== undefined) return registerRead(state, leading, { from: options.id, position });
+    if (leaderState !== undefined) return registerRead(state, leaderState, { from: options.id, position });
     if (leader === undefined) return state.effects.refuseRead(position);
     forwardedReads.add(position, nowMs, commitIndex);
     this.#forwardRead(leader, position);
@@ -187,10 +192,10 @@ export class Raft implements ConsensusCore {
     send(this.#state, leader, { type: "read-index-request", term: this.#state.term, position });
   }
 
-  #peerRefused(peer: NodeId): void {
+  #onPeerRefused(peer: NodeId): void {
     const state = this.#state;
-    if (state.role === "follower" && state.leader === peer) leaderRefused(state);
-    state.leading?.progress.get(peer)?.unreachable();
+    if (state.role === "follower" && state.leader === peer) onLeaderDown(state);
+    state.leaderState?.progress.get(peer)?.onUnreachable();
   }
 
   /** Terms first (§5.1), then the message itself. */
@@ -203,11 +208,11 @@ export class Raft implements ConsensusCore {
     if (message.term < state.term) return this.#receiveStale(from, message);
     if (message.term > state.term) {
       // A node that was removed, or cut off, must not depose a leader that the others hear (§6).
-      if (message.type === "vote-request" && hearsLeader(state) && !this.#isTransfer(from, message)) return;
+      if (message.type === "vote-request" && hasLiveLeader(state) && !this.#isTransfer(from, message)) return;
       if (message.type !== "vote-request" && !isFromLeader(message) && !this.#isMember(from)) return;
       becomeFollower(state, message.term, undefined);
     }
-    this.#handle(from, message);
+    this.#handleMessage(from, message);
   }
 
   #isTransfer(from: NodeId, { transfer }: Extract<RaftMessage, { type: "vote-request" }>): boolean {
@@ -218,9 +223,12 @@ export class Raft implements ConsensusCore {
     return membersOf(this.#state.configurations.current).includes(node);
   }
 
-  #handle(from: NodeId, message: Exclude<RaftMessage, { type: "pre-vote-request" | "pre-vote-response" }>): void {
+  #handleMessage(
+    from: NodeId,
+    message: Exclude<RaftMessage, { type: "pre-vote-request" | "pre-vote-response" }>,
+  ): void {
     const state = this.#state;
-    const { leading } = state;
+    const { leaderState } = state;
     switch (message.type) {
       case "vote-request":
         return onVoteRequest(state, from, message);
@@ -229,23 +237,25 @@ export class Raft implements ConsensusCore {
       case "append-request":
         return onAppendRequest(state, from, message);
       case "append-response":
-        return leading && onAppendResponse(state, leading, from, message);
+        return leaderState && onAppendResponse(state, leaderState, from, message);
       case "heartbeat-request":
         return onHeartbeatRequest(state, from, message);
       case "heartbeat-response":
-        return leading && onHeartbeatResponse(state, leading, from, message);
+        return leaderState && onHeartbeatResponse(state, leaderState, from, message);
       case "commit-notice":
         return onCommitNotice(state, from, message);
       case "install-snapshot-request":
         return onInstallSnapshotRequest(state, from, message);
       case "read-index-request":
-        return leading ? onReadIndexRequest(state, leading, from, message) : refuseRead(state, from, message.position);
+        return leaderState
+          ? onReadIndexRequest(state, leaderState, from, message)
+          : refuseRead(state, from, message.position);
       case "read-index-response":
-        return this.#readAnswered(message);
+        return this.#onReadIndexResponse(message);
       case "timeout-now":
         return onTimeoutNow(state);
       case "transfer-request":
-        if (leading?.progress.has(from)) startTransfer(state, leading, message.to);
+        if (leaderState?.progress.has(from)) startTransfer(state, leaderState, message.to);
         return;
     }
   }
@@ -280,7 +290,11 @@ export class Raft implements ConsensusCore {
     }
   }
 
-  #readAnswered({ position, readIndex, lastIndex }: Extract<RaftMessage, { type: "read-index-response" }>): void {
+  #onReadIndexResponse({
+    position,
+    readIndex,
+    lastIndex,
+  }: Extract<RaftMessage, { type: "read-index-response" }>): void {
     const { forwardedReads, effects, log, commitIndex } = this.#state;
     const read = forwardedReads.take(position);
     if (read === undefined) return;
@@ -288,35 +302,36 @@ export class Raft implements ConsensusCore {
     if (readIndex !== undefined && readIndex < read.committed) effects.contradicted = log.positionAt(commitIndex);
     if (readIndex === undefined || readIndex < read.committed) return effects.refuseRead(position);
     effects.confirmRead(position, readIndex);
-    learnLogEnd(this.#state, lastIndex);
+    capLostAck(this.#state, lastIndex);
   }
 
   /** Entries that are committed and synced here, and were not handed out yet. */
-  #handOut(): readonly Entry[] {
+  #takeCommitted(): readonly Entry[] {
     const state = this.#state;
     const through = logIndex(Math.min(state.commitIndex, state.log.persisted));
-    if (through <= state.handedOut) return [];
-    const committed = state.log.between(logIndex(state.handedOut + 1), through);
-    state.handedOut = through;
+    if (through <= state.emittedIndex) return [];
+    const committed = state.log.between(logIndex(state.emittedIndex + 1), through);
+    state.emittedIndex = through;
     return committed;
   }
 
-  #hardStateNews(): HardState | undefined {
-    const now = hardStateOf(this.#state);
-    const told = this.#toldHardState;
-    invariant(now.term >= told.term, () => `term ${now.term} after ${told.term}`);
-    if (now.term === told.term && now.votedFor === told.votedFor) return undefined;
-    const isRevote = now.term === told.term && told.votedFor !== undefined;
-    invariant(!isRevote, () => `vote for ${now.votedFor} after ${told.votedFor} in term ${now.term}`);
-    this.#toldHardState = now;
-    return now;
+  #hardStateChange(): HardState | undefined {
+    const current = hardStateOf(this.#state);
+    const reported = this.#reportedHardState;
+    invariant(current.term >= reported.term, () => `term ${current.term} after ${reported.term}`);
+    if (current.term === reported.term && current.votedFor === reported.votedFor) return undefined;
+    const isRevote = current.term === reported.term && reported.votedFor !== undefined;
+    invariant(!isRevote, () => `vote for ${current.votedFor} after ${reported.votedFor} in term ${current.term}`);
+    this.#reportedHardState = current;
+    return current;
   }
 
-  #leadershipNews(): Leadership | undefined {
-    const now = leadershipOf(this.#state);
-    const told = this.#toldLeadership;
-    if (now.role === told.role && now.term === told.term && now.leader === told.leader) return undefined;
-    this.#toldLeadership = now;
-    return now;
+  #leadershipChange(): Leadership | undefined {
+    const current = leadershipOf(this.#state);
+    const reported = this.#reportedLeadership;
+    if (current.role === reported.role && current.term === reported.term && current.leader === reported.leader)
+      return undefined;
+    this.#reportedLeadership = current;
+    return current;
   }
 }

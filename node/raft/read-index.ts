@@ -32,9 +32,9 @@ const maxReads = 65_536;
 export class ReadRounds {
   #round = 0;
   /** The one that confirms the reads under way. */
-  #asked = 0;
+  #inFlightRound = 0;
   #readIndex: LogIndex | undefined;
-  #underWay = new Map<string, Read>();
+  #inFlight = new Map<string, Read>();
   #waiting = new Map<string, Read>();
 
   /** The newest round; it goes out with every heartbeat. */
@@ -43,12 +43,12 @@ export class ReadRounds {
   }
 
   /** The heartbeats that follow have another number, so that their answers can be told from those to earlier ones. */
-  count(): void {
+  nextRound(): void {
     this.#round += 1;
   }
 
-  get isUnderWay(): boolean {
-    return this.#underWay.size > 0;
+  get isInFlight(): boolean {
+    return this.#inFlight.size > 0;
   }
 
   get isWaiting(): boolean {
@@ -58,41 +58,41 @@ export class ReadRounds {
   /** Registers a read once, however often it is asked; false when there are too many. */
   add(read: Read): boolean {
     const key = `${read.position} ${read.from}`;
-    if (this.#underWay.has(key)) return true;
-    if (this.#underWay.size + this.#waiting.size >= maxReads) return false;
+    if (this.#inFlight.has(key)) return true;
+    if (this.#inFlight.size + this.#waiting.size >= maxReads) return false;
     this.#waiting.set(key, read);
     return true;
   }
 
   /** Begins the next round for all that wait; `readIndex` is the commit index now. */
-  begin(readIndex: LogIndex): void {
-    invariant(!this.isUnderWay, () => `round ${this.#asked} is under way`);
-    this.count();
-    this.#asked = this.#round;
+  startRound(readIndex: LogIndex): void {
+    invariant(!this.isInFlight, () => `round ${this.#inFlightRound} is under way`);
+    this.nextRound();
+    this.#inFlightRound = this.#round;
     this.#readIndex = readIndex;
-    this.#underWay = this.#waiting;
+    this.#inFlight = this.#waiting;
     this.#waiting = new Map();
   }
 
   /** A quorum has answered `round`: the reads it confirms. */
-  confirmed(round: number): { readonly readIndex: LogIndex; readonly reads: readonly Read[] } | undefined {
-    if (!this.isUnderWay || this.#readIndex === undefined || round < this.#asked) return undefined;
-    const reads = [...this.#underWay.values()];
-    this.#underWay = new Map();
+  takeConfirmed(round: number): { readonly readIndex: LogIndex; readonly reads: readonly Read[] } | undefined {
+    if (!this.isInFlight || this.#readIndex === undefined || round < this.#inFlightRound) return undefined;
+    const reads = [...this.#inFlight.values()];
+    this.#inFlight = new Map();
     return { readIndex: this.#readIndex, reads };
   }
 
   /** Gives up all reads. */
   drain(): readonly Read[] {
-    const reads = [...this.#underWay.values(), ...this.#waiting.values()];
-    this.#underWay = new Map();
+    const reads = [...this.#inFlight.values(), ...this.#waiting.values()];
+    this.#inFlight = new Map();
     this.#waiting = new Map();
     return reads;
   }
 }
 
 interface ForwardedRead {
-  readonly askedMs: number;
+  readonly requestedMs: number;
   sentMs: number;
   /** What this node knew to be committed when it asked. */
   readonly committed: LogIndex;
@@ -118,7 +118,7 @@ export class ForwardedReads {
   }
 
   add(position: number, nowMs: number, committed: LogIndex): void {
-    this.#reads.set(position, { askedMs: nowMs, sentMs: nowMs, committed });
+    this.#reads.set(position, { requestedMs: nowMs, sentMs: nowMs, committed });
   }
 
   /** Removes and returns the read; undefined if nothing waits for it any more. */
@@ -130,8 +130,8 @@ export class ForwardedReads {
 
   /** Removes and returns what was asked at least `afterMs` ago. */
   takeExpired(nowMs: number, afterMs: number): readonly number[] {
-    const expired = [...this.#reads].flatMap(([position, { askedMs }]) =>
-      nowMs - askedMs >= afterMs ? [position] : [],
+    const expired = [...this.#reads].flatMap(([position, { requestedMs }]) =>
+      nowMs - requestedMs >= afterMs ? [position] : [],
     );
     for (const position of expired) this.#reads.delete(position);
     return expired;
@@ -158,7 +158,8 @@ export class ForwardedReads {
   dueMs(resendMs: number, expireMs: number): number {
     let due = Number.POSITIVE_INFINITY;
     if (this.#reads.size === 0) return due;
-    for (const { askedMs, sentMs } of this.#reads.values()) due = Math.min(due, sentMs + resendMs, askedMs + expireMs);
+    for (const { requestedMs, sentMs } of this.#reads.values())
+      due = Math.min(due, sentMs + resendMs, requestedMs + expireMs);
     return due;
   }
 }

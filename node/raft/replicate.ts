@@ -8,7 +8,7 @@ import { type LogIndex, logIndex, type NodeId, type Term, term } from "../base/i
 import { invariant } from "../base/invariant.ts";
 import type { Progress } from "./progress.ts";
 import { becomeFollower } from "./roles.ts";
-import { type Leading, type RaftState, send } from "./state.ts";
+import { type LeaderState, type RaftState, send } from "./state.ts";
 import type { Entry, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
@@ -20,7 +20,7 @@ export function sendAppends(state: RaftState, peer: NodeId, progress: Progress):
     if (nowMs - progress.lastAppendMs >= options.electionTimeoutMs) requestSnapshot(state, peer, progress);
     return;
   }
-  while (progress.maySend(log.last.index)) {
+  while (progress.canSend(log.last.index)) {
     if (progress.nextIndex <= log.base.index) return requestSnapshot(state, peer, progress);
     const entries = progress.isWindowFull ? [] : log.slice(progress.nextIndex, options.maxAppendBytes);
     if (entries === undefined) return load(state, peer, progress);
@@ -32,8 +32,8 @@ function sendAppend(state: RaftState, peer: NodeId, progress: Progress, entries:
   const { log, commitIndex, nowMs } = state;
   const previous = log.positionAt(logIndex(progress.nextIndex - 1));
   send(state, peer, { type: "append-request", term: state.term, previous, entries, commitIndex });
-  noteTold(progress, Math.min(commitIndex, previous.index + entries.length));
-  progress.sent(entries.length, nowMs, state.leading?.reads.round ?? 0);
+  recordSentCommit(progress, Math.min(commitIndex, previous.index + entries.length));
+  progress.onAppendSent(entries.length, nowMs, state.leaderState?.reads.round ?? 0);
 }
 
 function requestSnapshot(state: RaftState, peer: NodeId, progress: Progress): void {
@@ -42,45 +42,50 @@ function requestSnapshot(state: RaftState, peer: NodeId, progress: Progress): vo
 }
 
 function load(state: RaftState, peer: NodeId, progress: Progress): void {
-  progress.loading(progress.nextIndex, state.nowMs);
+  progress.startLoad(progress.nextIndex, state.nowMs);
   state.effects.load(peer, progress.nextIndex, state.options.maxAppendBytes);
 }
 
 /** Entries came back from disk. Whatever does not answer the question now open was asked for in another situation. */
-export function onEntriesLoaded(state: RaftState, leading: Leading, to: NodeId, entries: readonly Entry[]): void {
-  const progress = leading.progress.get(to);
+export function onEntriesLoaded(
+  state: RaftState,
+  leaderState: LeaderState,
+  to: NodeId,
+  entries: readonly Entry[],
+): void {
+  const progress = leaderState.progress.get(to);
   const first = entries[0];
   if (progress?.load === undefined || first === undefined || first.index !== progress.load.from) return;
-  const isOwnLog = entries.every(
-    (entry, at) => entry.index === first.index + at && state.log.termAt(entry.index) === entry.term,
+  const matchesLog = entries.every(
+    (entry, offset) => entry.index === first.index + offset && state.log.termAt(entry.index) === entry.term,
   );
-  if (!isOwnLog) return;
-  progress.loaded();
+  if (!matchesLog) return;
+  progress.finishLoad();
   const isWanted = progress.nextIndex === first.index && first.index > state.log.base.index;
-  if (isWanted && progress.maySend(state.log.last.index)) sendAppend(state, to, progress, entries);
+  if (isWanted && progress.canSend(state.log.last.index)) sendAppend(state, to, progress, entries);
 }
 
 export function onAppendResponse(
   state: RaftState,
-  leading: Leading,
+  leaderState: LeaderState,
   from: NodeId,
   { result }: Message<"append-response">,
 ): void {
-  const progress = leading.progress.get(from);
+  const progress = leaderState.progress.get(from);
   if (progress === undefined) return;
   const { log } = state;
-  progress.heard(state.nowMs);
+  progress.onResponse(state.nowMs);
   switch (result.type) {
     case "matched":
       // The follower has a snapshot of entries that a later leader committed: this one has been superseded.
       if (result.matchIndex > log.last.index) return becomeFollower(state, state.term, undefined);
-      progress.matched(result.matchIndex, log.base.index);
-      progress.catchUp.matched(progress.matchIndex, log.last.index, state.nowMs);
+      progress.onMatched(result.matchIndex, log.base.index);
+      progress.catchUp.onMatched(progress.matchIndex, log.last.index, state.nowMs);
       return;
     case "rejected": {
       // Both sides skip whole terms, so a long divergence costs a round trip per term, not per entry (§5.3).
-      const guess = log.lastNotBeyond(result.hint)?.index ?? logIndex(log.base.index - 1);
-      progress.rejected(result.previousIndex, guess, result.hint.index);
+      const guess = log.findConflictByTerm(result.hint)?.index ?? logIndex(log.base.index - 1);
+      progress.onRejected(result.previousIndex, guess, result.hint.index);
       return;
     }
   }
@@ -88,32 +93,36 @@ export function onAppendResponse(
 
 export function onHeartbeatResponse(
   state: RaftState,
-  leading: Leading,
+  leaderState: LeaderState,
   from: NodeId,
   { round }: Message<"heartbeat-response">,
 ): void {
-  const progress = leading.progress.get(from);
+  const progress = leaderState.progress.get(from);
   if (progress === undefined) return;
   const { nowMs, log, options } = state;
-  invariant(round <= leading.reads.round, () => `${from} answers round ${round}, newest ${leading.reads.round}`);
-  progress.heard(nowMs);
+  invariant(
+    round <= leaderState.reads.round,
+    () => `${from} answers round ${round}, newest ${leaderState.reads.round}`,
+  );
+  progress.onResponse(nowMs);
   progress.confirmedRound = Math.max(progress.confirmedRound, round);
-  if (progress.load !== undefined && nowMs - progress.load.askedMs >= options.electionTimeoutMs) progress.loaded();
-  progress.answered(round, nowMs, options.heartbeatMs, log.last.index);
+  if (progress.load !== undefined && nowMs - progress.load.requestedMs >= options.electionTimeoutMs)
+    progress.finishLoad();
+  progress.onHeartbeatResponse(round, nowMs, options.heartbeatMs, log.last.index);
 }
 
 /** Says that the leader lives, what the follower may commit, and which read round is the newest. */
-export function sendHeartbeat(state: RaftState, leading: Leading, peer: NodeId, progress: Progress): void {
-  const { commitIndex, commitTerm } = committedThere(state, progress);
-  noteTold(progress, commitIndex);
-  progress.heartbeatMs = state.nowMs;
-  progress.asked(state.nowMs);
+export function sendHeartbeat(state: RaftState, leaderState: LeaderState, peer: NodeId, progress: Progress): void {
+  const { commitIndex, commitTerm } = followerCommit(state, progress);
+  recordSentCommit(progress, commitIndex);
+  progress.lastHeartbeatMs = state.nowMs;
+  progress.onRequestSent(state.nowMs);
   send(state, peer, {
     type: "heartbeat-request",
     term: state.term,
     commitIndex,
     commitTerm,
-    round: leading.reads.round,
+    round: leaderState.reads.round,
   });
 }
 
@@ -122,42 +131,42 @@ export function sendHeartbeat(state: RaftState, leading: Leading, peer: NodeId, 
  * append or heartbeat, which is at most `heartbeatMs` away because they are not settled.
  */
 export function sendCommit(state: RaftState, peer: NodeId, progress: Progress): void {
-  if (progress.isAwaitingCommit && committedThere(state, progress).commitIndex > progress.toldCommit)
-    sendNotice(state, peer, progress);
+  if (progress.isAwaitingCommit && followerCommit(state, progress).commitIndex > progress.sentCommit)
+    sendCommitNotice(state, peer, progress);
 }
 
 /** Says that the leader lives and what the follower may commit, and asks for no answer. */
-export function sendNotice(state: RaftState, peer: NodeId, progress: Progress): void {
-  const { commitIndex, commitTerm } = committedThere(state, progress);
-  noteTold(progress, commitIndex);
+export function sendCommitNotice(state: RaftState, peer: NodeId, progress: Progress): void {
+  const { commitIndex, commitTerm } = followerCommit(state, progress);
+  recordSentCommit(progress, commitIndex);
   send(state, peer, { type: "commit-notice", term: state.term, commitIndex, commitTerm });
 }
 
 /** The last committed entry that the follower is known to have; where that is trimmed here, it needs a snapshot anyway. */
-function committedThere(state: RaftState, { matchIndex }: Progress): { commitIndex: LogIndex; commitTerm: Term } {
+function followerCommit(state: RaftState, { matchIndex }: Progress): { commitIndex: LogIndex; commitTerm: Term } {
   const commitIndex = logIndex(Math.min(matchIndex, state.commitIndex));
   const commitTerm = state.log.termAt(commitIndex);
   return commitTerm === undefined ? { commitIndex: logIndex(0), commitTerm: term(0) } : { commitIndex, commitTerm };
 }
 
 /** Whether the follower has everything, and knows that it is committed. Then it needs fewer heartbeats (`heartbeats.ts`). */
-export function isSettled({ log }: RaftState, leading: Leading, progress: Progress): boolean {
+export function isFullyReplicated({ log }: RaftState, leaderState: LeaderState, progress: Progress): boolean {
   const lastIndex = log.last.index;
-  const isUpToDate = progress.matchIndex === lastIndex && progress.toldCommit === lastIndex;
-  return isUpToDate && !leading.reads.isUnderWay && leading.transfer === undefined;
+  const isUpToDate = progress.matchIndex === lastIndex && progress.sentCommit === lastIndex;
+  return isUpToDate && !leaderState.reads.isInFlight && leaderState.transfer === undefined;
 }
 
 /** The last message to a follower that is a member no more: what it takes to know that, where one message can say it. */
-export function sendFarewell(state: RaftState, leading: Leading, peer: NodeId, progress: Progress): void {
+export function notifyRemoved(state: RaftState, leaderState: LeaderState, peer: NodeId, progress: Progress): void {
   const { log, options, configurations } = state;
-  if (progress.toldCommit >= configurations.currentIndex) return;
+  if (progress.sentCommit >= configurations.currentIndex) return;
   const entries =
     progress.nextIndex > log.base.index ? log.slice(progress.nextIndex, options.maxAppendBytes) : undefined;
   if (entries !== undefined) sendAppend(state, peer, progress, entries);
-  else sendHeartbeat(state, leading, peer, progress);
+  else sendHeartbeat(state, leaderState, peer, progress);
 }
 
-function noteTold(progress: Progress, commitIndex: number): void {
-  const told: LogIndex = logIndex(commitIndex);
-  if (told > progress.toldCommit) progress.toldCommit = told;
+function recordSentCommit(progress: Progress, commitIndex: number): void {
+  const sent: LogIndex = logIndex(commitIndex);
+  if (sent > progress.sentCommit) progress.sentCommit = sent;
 }

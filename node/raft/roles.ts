@@ -9,12 +9,12 @@ import type { RaftMessage } from "./types.ts";
  */
 export function becomeFollower(state: RaftState, term: Term, leader: NodeId | undefined): void {
   if (term !== state.term) raiseTerm(state, term);
-  const { leading } = state;
+  const { leaderState } = state;
   state.role = "follower";
-  state.leading = undefined;
+  state.leaderState = undefined;
   state.votes = new Map();
   setLeader(state, leader);
-  for (const { from, position } of leading?.reads.drain() ?? []) {
+  for (const { from, position } of leaderState?.reads.drain() ?? []) {
     if (from === state.options.id) state.effects.refuseRead(position);
     else refuseRead(state, from, position);
   }
@@ -32,7 +32,7 @@ export function refuseRead(state: RaftState, from: NodeId, position: number): vo
 export function setLeader(state: RaftState, leader: NodeId | undefined): void {
   for (const position of state.forwardedReads.drain()) state.effects.refuseRead(position);
   state.leader = leader;
-  if (leader !== undefined) state.vainElections = 0;
+  if (leader !== undefined) state.failedElections = 0;
 }
 
 /** Whether only the leader of its term sends such a message. */
@@ -46,15 +46,15 @@ export function isFromLeader({ type }: RaftMessage): boolean {
 }
 
 /** The leader of the current term was heard: no node stands for election for another timeout. */
-export function hearLeader(state: RaftState, from: NodeId): void {
+export function onLeaderContact(state: RaftState, from: NodeId): void {
   invariant(state.role !== "leader", () => `two leaders in term ${state.term}: ${state.options.id} and ${from}`);
   if (state.role !== "follower") becomeFollower(state, state.term, from);
   else if (state.leader !== from) {
     invariant(state.leader === undefined, () => `two leaders in term ${state.term}: ${state.leader} and ${from}`);
     setLeader(state, from);
   }
-  state.leaderHeardMs = state.nowMs;
-  state.isCalledUpon = false;
-  state.hurryUntilMs = Number.NEGATIVE_INFINITY;
+  state.leaderContactMs = state.nowMs;
+  state.sawStaleCandidate = false;
+  state.fastElectionUntilMs = Number.NEGATIVE_INFINITY;
   resetElectionTimer(state);
 }

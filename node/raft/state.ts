@@ -1,8 +1,8 @@
 import { type LogIndex, logIndex, type NodeId, type Term, term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { isAloneQuorum, isVoter } from "./configuration.ts";
+import { isSoleVoter, isVoter } from "./configuration.ts";
 import { ConfigurationHistory } from "./configuration-history.ts";
-import { EffectsDraft } from "./effects.ts";
+import { EffectsBuilder } from "./effects.ts";
 import { RaftLog } from "./log.ts";
 import type { Progress } from "./progress.ts";
 import { ForwardedReads, type ReadRounds } from "./read-index.ts";
@@ -24,29 +24,29 @@ export interface RaftState {
   leader: NodeId | undefined;
   commitIndex: LogIndex;
   /** Committed entries up to here were handed to the driver. */
-  handedOut: LogIndex;
+  emittedIndex: LogIndex;
   applied: LogIndex;
   /** Set while this node leads. */
-  leading: Leading | undefined;
+  leaderState: LeaderState | undefined;
   /** Answers to the (pre-)vote under way, the own one included. */
   votes: Map<NodeId, boolean>;
   /** Who shall answer before this node stands again: those that granted the pre-vote, for others may not be there. */
-  awaited: readonly NodeId[];
+  awaitedVoters: readonly NodeId[];
   electionDeadlineMs: number;
-  leaderHeardMs: number;
+  leaderContactMs: number;
   /** Until then elections are retried quickly: the leader's process is known to be gone. */
-  hurryUntilMs: number;
+  fastElectionUntilMs: number;
   /** How often this node stood for election and had no answer in time, since it last knew of a leader. */
-  vainElections: number;
+  failedElections: number;
   /** Another node asked for this one's vote with a worse log, and no leader was heard since. */
-  isCalledUpon: boolean;
+  sawStaleCandidate: boolean;
   /** The last position this node may have acknowledged, while its log does not reach that: see `lost-promises.ts`. */
-  doubt: LogPosition | undefined;
-  effects: EffectsDraft;
+  lostAck: LogPosition | undefined;
+  effects: EffectsBuilder;
 }
 
 /** What only a leader keeps. */
-export interface Leading {
+export interface LeaderState {
   /** What each other member has, and may be sent. */
   readonly progress: Map<NodeId, Progress>;
   /** Those among them that are members no more, as soon as the newest configuration is committed. */
@@ -55,17 +55,17 @@ export interface Leading {
   readonly electedMs: number;
   heartbeatDueMs: number;
   uncommittedBytes: number;
-  transfer: { readonly to: NodeId; readonly deadlineMs: number; askedMs: number } | undefined;
+  transfer: { readonly to: NodeId; readonly deadlineMs: number; requestedMs: number } | undefined;
   /** What this node's disk had when it last got on, or was not behind the commit index. */
   synced: { readonly index: LogIndex; readonly atMs: number };
 }
 
 /** The state a core starts with: a follower that knows no other node. */
 export function createState(options: RaftOptions): RaftState {
-  const { hardState, applied, commitIndex, configuration, entries, lostPromises, promised } = options;
+  const { hardState, applied, commitIndex, configuration, entries, lostAcks, acknowledged } = options;
   const log = new RaftLog({ ...options, base: options.logBase });
   const configurations = new ConfigurationHistory(applied, configuration);
-  configurations.adopt(entries);
+  configurations.append(entries);
   invariant(
     commitIndex >= applied && commitIndex <= log.last.index,
     () => `commit ${commitIndex} of ${applied}–${log.last.index}`,
@@ -83,18 +83,18 @@ export function createState(options: RaftOptions): RaftState {
     role: "follower",
     leader: undefined,
     commitIndex,
-    handedOut: applied,
+    emittedIndex: applied,
     applied,
-    leading: undefined,
+    leaderState: undefined,
     votes: new Map(),
-    awaited: [],
+    awaitedVoters: [],
     electionDeadlineMs: 0,
-    leaderHeardMs: Number.NEGATIVE_INFINITY,
-    hurryUntilMs: Number.NEGATIVE_INFINITY,
-    vainElections: 0,
-    isCalledUpon: false,
-    doubt: lostPromises ? promised : undefined,
-    effects: new EffectsDraft(),
+    leaderContactMs: Number.NEGATIVE_INFINITY,
+    fastElectionUntilMs: Number.NEGATIVE_INFINITY,
+    failedElections: 0,
+    sawStaleCandidate: false,
+    lostAck: lostAcks ? acknowledged : undefined,
+    effects: new EffectsBuilder(),
   };
 }
 
@@ -111,10 +111,12 @@ export function hardStateOf(state: RaftState): HardState {
  * the only one left that holds that change (dissertation §4.2.2). Likewise where a change that it does not hold gives it a
  * vote: a node that holds that may be unable to win without this node, and this node unable to vote for a log worse than its own.
  */
-export function isPromotable({ doubt, isCalledUpon, configurations, commitIndex, options }: RaftState): boolean {
+export function isPromotable({ lostAck, sawStaleCandidate, configurations, commitIndex, options }: RaftState): boolean {
   // A node that starts blank may hold entries before it knows of any other.
-  if (doubt !== undefined || configurations.current.voters.length === 0) return false;
-  return isCalledUpon || configurations.since(commitIndex).some((each) => isVoter(each, options.id));
+  if (lostAck !== undefined || configurations.current.voters.length === 0) return false;
+  return (
+    sawStaleCandidate || configurations.since(commitIndex).some((configuration) => isVoter(configuration, options.id))
+  );
 }
 
 /** Whether a follower was silent for less than an election timeout. */
@@ -123,15 +125,15 @@ export function isActive(state: RaftState, progress: Progress): boolean {
 }
 
 /** Whether a live leader is known, so that no other node gets a vote (§6, dissertation §4.2.3). */
-export function hearsLeader(state: RaftState): boolean {
+export function hasLiveLeader(state: RaftState): boolean {
   if (state.role === "leader") return true;
-  return state.leader !== undefined && state.nowMs - state.leaderHeardMs < state.options.electionTimeoutMs;
+  return state.leader !== undefined && state.nowMs - state.leaderContactMs < state.options.electionTimeoutMs;
 }
 
 /** Sends what promises nothing about this node's disk. */
 export function send(state: RaftState, to: NodeId, message: RaftMessage): void {
   // Where this node alone elects itself, no other disk has seen its term: no node may hear of it before its own has.
-  if (state.role === "leader" && isAloneQuorum(state.configurations.current, state.options.id))
+  if (state.role === "leader" && isSoleVoter(state.configurations.current, state.options.id))
     state.effects.sendAfterSync(to, message);
   else state.effects.send(to, message);
 }
@@ -151,24 +153,24 @@ const maxDoublings = 3;
 export function resetElectionTimer(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   // A pre-vote waits for no disk.
-  const doublings = state.role === "pre-candidate" ? 0 : Math.min(state.vainElections, maxDoublings);
-  const patienceMs = timeoutMs * 2 ** doublings;
-  if (isHurrying(state)) hurryElection(state);
-  else state.electionDeadlineMs = state.nowMs + patienceMs * (1 + random());
+  const doublings = state.role === "pre-candidate" ? 0 : Math.min(state.failedElections, maxDoublings);
+  const backoffMs = timeoutMs * 2 ** doublings;
+  if (isFastElection(state)) scheduleFastElection(state);
+  else state.electionDeadlineMs = state.nowMs + backoffMs * (1 + random());
 }
 
 /** The vote is split, and no disk is waited for any more: the next attempt in [0, T), random so that it is not split again. */
-export function retryElection(state: RaftState): void {
+export function scheduleElectionRetry(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   state.electionDeadlineMs = Math.min(state.electionDeadlineMs, state.nowMs + timeoutMs * random());
 }
 
-export function isHurrying(state: RaftState): boolean {
-  return state.nowMs < state.hurryUntilMs;
+export function isFastElection(state: RaftState): boolean {
+  return state.nowMs < state.fastElectionUntilMs;
 }
 
 /** The next attempt in [T/20, T/8): long enough for a round trip, short enough for a failover that no client notices. */
-export function hurryElection(state: RaftState): void {
+export function scheduleFastElection(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   state.electionDeadlineMs = state.nowMs + timeoutMs * (0.05 + 0.075 * random());
 }

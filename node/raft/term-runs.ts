@@ -16,7 +16,7 @@ export class TermRuns {
     this.#base = base;
     this.#runs = [...runs];
     this.#lastIndex = lastIndex;
-    this.#check();
+    this.#validate();
   }
 
   get base(): LogPosition {
@@ -59,12 +59,12 @@ export class TermRuns {
   }
 
   /** The last position at or before `index` whose term is not beyond `term`; undefined when nothing held here is. */
-  lastNotBeyond(index: LogIndex, term: Term): LogPosition | undefined {
+  findConflictByTerm(index: LogIndex, term: Term): LogPosition | undefined {
     let at: LogIndex = logIndex(Math.min(index, this.#lastIndex));
     if (at < this.#base.index) return undefined;
     for (let run = this.#runAt(at); run >= 0; run -= 1) {
-      const { index: first, term: ofRun } = this.#runs[run] ?? this.#base;
-      if (ofRun <= term) return { index: at, term: ofRun };
+      const { index: first, term: runTerm } = this.#runs[run] ?? this.#base;
+      if (runTerm <= term) return { index: at, term: runTerm };
       at = logIndex(first - 1);
     }
     return this.#base.term <= term ? this.#base : undefined;
@@ -81,7 +81,7 @@ export class TermRuns {
     return low - 1;
   }
 
-  #check(): void {
+  #validate(): void {
     let before = this.#base;
     for (const run of this.#runs) {
       const [from, to] = [before, run];

@@ -158,10 +158,10 @@ export type Input =
   /** Hands leadership to `to`, or to the most up-to-date voter when left out. A follower asks its leader to do so. */
   | { readonly type: "transfer-leadership"; readonly to: NodeId | undefined }
   /** Asks this leader to make these the members; `Effects.refusedMembership` says why not. */
-  | ({ readonly type: "change-membership" } & WantedMembers);
+  | ({ readonly type: "change-membership" } & DesiredMembers);
 
 /** The wanted members, each node once, with at least one voter. The core finds the steps to get there. */
-export interface WantedMembers {
+export interface DesiredMembers {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
 }
@@ -209,7 +209,7 @@ export interface Effects {
   /** Set when this follower must pull a snapshot of at least `position`, best from `from`. */
   readonly snapshotNeeded: { readonly from: NodeId; readonly position: LogPosition } | undefined;
   /** Set when the leader lacks the entry there, which this node knows to be committed: voters have lost what they promised. */
-  readonly contradicted: LogPosition | undefined;
+  readonly committedConflict: LogPosition | undefined;
   /** Set when role, term or known leader changed. */
   readonly leadership: Leadership | undefined;
 }
@@ -242,9 +242,9 @@ export interface RaftOptions {
    */
   readonly termFloor: Term;
   /** Entries that were acknowledged are lost, or may be. */
-  readonly lostPromises: boolean;
-  /** No earlier than the last position this node may have acknowledged. Only read with `lostPromises`. */
-  readonly promised: LogPosition;
+  readonly lostAcks: boolean;
+  /** No earlier than the last position this node may have acknowledged. Only read with `lostAcks`. */
+  readonly acknowledged: LogPosition;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   /** At most this many entry bytes in one append-request (one entry always fits). */
@@ -266,7 +266,7 @@ export interface RaftStatus extends Leadership {
   readonly last: LogPosition;
   readonly configuration: Configuration;
   /** Whether the log lacks acknowledged entries: then the node cannot lead, and votes only for one that has them. */
-  readonly lostPromises: boolean;
+  readonly lostAcks: boolean;
   /** Leader only: its view of each other member, and of those that are leaving. */
   readonly progress: ReadonlyMap<NodeId, ProgressStatus>;
 }

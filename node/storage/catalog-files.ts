@@ -3,16 +3,16 @@ import type { CatalogView, Write } from "../catalog/types.ts";
 import type { LogPosition } from "../raft/types.ts";
 import { CatalogStoreOnDisk } from "./catalog-store.ts";
 import { syncDirectory } from "./directories.ts";
-import { LevelDamagedError } from "./disk.ts";
-import { unreadableAtStart } from "./disk-errors.ts";
-import { createLevel, openLevel } from "./level.ts";
-import { catalogLevelOptions, type Place } from "./place.ts";
+import { LevelDbDamagedError } from "./disk.ts";
+import { unreadableAtStartMessage } from "./disk-errors.ts";
+import { createLevelDb, openLevelDb } from "./level.ts";
+import { catalogDbOptions, type StorageContext } from "./place.ts";
 
 /**
  * Reads from the catalog's own rows which entry was applied last.
  * @throws {DepositoError} `catalog-damaged` when they are missing, because a founded catalog always has them.
  */
-export type AppliedOf = (catalog: CatalogView) => LogPosition;
+export type ReadApplied = (catalog: CatalogView) => LogPosition;
 
 /** A catalog that can be used, with what it has applied. */
 export interface UsableCatalog {
@@ -21,8 +21,8 @@ export interface UsableCatalog {
 }
 
 /** Creates an empty catalog generation. */
-export async function createCatalog(place: Place, generation: number): Promise<CatalogStoreOnDisk> {
-  return CatalogStoreOnDisk.over(await createLevel(catalogLevelOptions(place, generation)));
+export async function createCatalog(context: StorageContext, generation: number): Promise<CatalogStoreOnDisk> {
+  return CatalogStoreOnDisk.fromDatabase(await createLevelDb(catalogDbOptions(context, generation)));
 }
 
 /**
@@ -30,39 +30,45 @@ export async function createCatalog(place: Place, generation: number): Promise<C
  * writes. Returns the reason as text if it is unusable.
  */
 export async function openCatalog(
-  place: Place,
+  context: StorageContext,
   generation: number,
-  appliedOf: AppliedOf,
+  readApplied: ReadApplied,
 ): Promise<UsableCatalog | string> {
-  const path = place.layout.catalog(generation);
-  const cut = await place.failStop.guard(unreadableAtStart(path), () => place.disk.cutLevel(path));
+  const path = context.layout.catalog(generation);
+  const cut = await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));
   if (cut !== undefined)
-    place.logger.warn({ ...cut }, "the catalog lost its latest writes; the replicated log has them");
-  let level: Awaited<ReturnType<typeof openLevel>>;
+    context.logger.warn({ ...cut }, "the catalog lost its latest writes; the replicated log has them");
+  let db: Awaited<ReturnType<typeof openLevelDb>>;
   try {
-    level = await openLevel(catalogLevelOptions(place, generation));
+    db = await openLevelDb(catalogDbOptions(context, generation));
   } catch (error) {
-    if (error instanceof LevelDamagedError) return error.message;
+    if (error instanceof LevelDbDamagedError) return error.message;
     throw error;
   }
   try {
-    const catalog = await CatalogStoreOnDisk.over(level);
-    return { catalog, applied: appliedOf(catalog) };
+    const catalog = await CatalogStoreOnDisk.fromDatabase(db);
+    return { catalog, applied: readApplied(catalog) };
   } catch (error) {
-    await level.close();
+    await db.close();
     if (hasCode(error, "catalog-damaged")) return error.message;
-    throw hasCode(error, "storage-unreadable") ? place.failStop.fail(unreadableAtStart(path), error.cause) : error;
+    throw hasCode(error, "storage-unreadable")
+      ? context.failStop.fail(unreadableAtStartMessage(path), error.cause)
+      : error;
   }
 }
 
 /** Writes a whole catalog into a new generation and closes it; synced when it resolves. */
-export async function writeCatalog(place: Place, generation: number, writes: readonly Write[]): Promise<void> {
-  const catalog = await createCatalog(place, generation);
+export async function writeCatalog(
+  context: StorageContext,
+  generation: number,
+  writes: readonly Write[],
+): Promise<void> {
+  const catalog = await createCatalog(context, generation);
   try {
     await catalog.write(writes, { sync: true });
   } finally {
     await catalog.close();
   }
-  const path = place.layout.catalog(generation);
-  await place.failStop.guard(`syncing ${path}`, () => syncDirectory(place.disk, path));
+  const path = context.layout.catalog(generation);
+  await context.failStop.guard(`syncing ${path}`, () => syncDirectory(context.disk, path));
 }

@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Write } from "../catalog/types.ts";
-import { isMarkKey, markWrites } from "./write-marks.ts";
+import { isMarkerKey, markerWrites } from "./write-marks.ts";
 
 /**
  * A catalog value on disk: 4 bytes CRC32 over key and value, then the value. The key is included to detect a value that
@@ -11,16 +11,16 @@ import { isMarkKey, markWrites } from "./write-marks.ts";
 const checksumBytes = 4;
 
 /** The value as it is stored under `key`. */
-export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
-  const sealed = Buffer.allocUnsafe(checksumBytes + value.byteLength);
-  sealed.writeUInt32BE(crc32(value, crc32(key)), 0);
-  sealed.set(value, checksumBytes);
-  return sealed;
+export function addChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
+  const stored = Buffer.allocUnsafe(checksumBytes + value.byteLength);
+  stored.writeUInt32BE(crc32(value, crc32(key)), 0);
+  stored.set(value, checksumBytes);
+  return stored;
 }
 
 /** The value that was sealed under `key`. @throws {DepositoError} `catalog-damaged` */
-export function unsealValue(key: Uint8Array, sealed: Uint8Array): Uint8Array {
-  const bytes = Buffer.isBuffer(sealed) ? sealed : Buffer.from(sealed.buffer, sealed.byteOffset, sealed.byteLength);
+export function verifyChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array {
+  const bytes = Buffer.isBuffer(stored) ? stored : Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);
   const value = bytes.subarray(checksumBytes);
   if (bytes.byteLength < checksumBytes || bytes.readUInt32BE(0) !== crc32(value, crc32(key))) {
     throw new DepositoError("catalog-damaged", `the value of ${Buffer.from(key).toString("hex")} has a wrong checksum`);
@@ -29,11 +29,11 @@ export function unsealValue(key: Uint8Array, sealed: Uint8Array): Uint8Array {
 }
 
 /** What the batch with this number writes to LevelDB. */
-export function batchOf(writes: Iterable<Write>, number: number): readonly Write[] {
-  const batch = markWrites(number);
+export function encodeBatch(writes: Iterable<Write>, number: number): readonly Write[] {
+  const batch = markerWrites(number);
   for (const { key, value } of writes) {
-    invariant(!isMarkKey(key), () => `key ${Buffer.from(key).toString("hex")} is reserved`);
-    batch.push({ key, value: value === undefined ? undefined : sealValue(key, value) });
+    invariant(!isMarkerKey(key), () => `key ${Buffer.from(key).toString("hex")} is reserved`);
+    batch.push({ key, value: value === undefined ? undefined : addChecksum(key, value) });
   }
   return batch;
 }

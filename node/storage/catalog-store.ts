@@ -1,51 +1,51 @@
 import { DepositoError } from "../base/errors.ts";
 import { CommandIndex } from "../catalog/journal/command-index.ts";
 import { commandRing } from "../catalog/journal/ring.ts";
-import { everyCommandSlot, isJournalKey, keyText } from "../catalog/keys.ts";
+import { commandJournalRange, isJournalKey, keyText } from "../catalog/keys.ts";
 import type { CatalogReader, Write } from "../catalog/types.ts";
-import { batchOf, unsealValue } from "./catalog-rows.ts";
-import { LevelClosedError, type LevelReader, type Row } from "./disk.ts";
+import { encodeBatch, verifyChecksum } from "./catalog-rows.ts";
+import { LevelDbClosedError, type LevelDbReader, type Row } from "./disk.ts";
 import { readFailure } from "./disk-errors.ts";
-import type { LevelStore } from "./level.ts";
+import type { LevelDbStore } from "./level.ts";
 import { RowCache } from "./row-cache.ts";
 import type { CatalogSnapshot, CatalogStore } from "./types.ts";
-import { lastMark, marksStart } from "./write-marks.ts";
+import { markersStart, verifyMarkers } from "./write-marks.ts";
 
-const mostAbsent = 4096;
+const maxAbsentKeys = 4096;
 
 /** Reads a LevelDB, or a snapshot of it, and verifies each value. */
 export class VerifiedReader implements CatalogReader {
   readonly #path: string;
-  readonly #rows: LevelReader;
+  readonly #rows: LevelDbReader;
 
-  constructor(path: string, rows: LevelReader) {
+  constructor(path: string, rows: LevelDbReader) {
     this.#path = path;
     this.#rows = rows;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    let sealed: Uint8Array | undefined;
+    let stored: Uint8Array | undefined;
     try {
-      sealed = this.#rows.get(key);
+      stored = this.#rows.get(key);
     } catch (error) {
       throw this.#failure(error);
     }
-    return sealed === undefined ? undefined : unsealValue(key, sealed);
+    return stored === undefined ? undefined : verifyChecksum(key, stored);
   }
 
   async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
-    const before = Buffer.compare(bounds.before, marksStart) > 0 ? marksStart : bounds.before;
+    const before = Buffer.compare(bounds.before, markersStart) > 0 ? markersStart : bounds.before;
     if (bounds.limit <= 0 || Buffer.compare(bounds.from, before) >= 0) return [];
     try {
       const rows = await this.#rows.first({ from: bounds.from, before }, bounds.limit);
-      return rows.map(({ key, value }) => ({ key, value: unsealValue(key, value) }));
+      return rows.map(({ key, value }) => ({ key, value: verifyChecksum(key, value) }));
     } catch (error) {
       throw this.#failure(error);
     }
   }
 
   #failure(error: unknown): Error {
-    if (error instanceof LevelClosedError)
+    if (error instanceof LevelDbClosedError)
       return new DepositoError("no-quorum", "this catalog was closed while it was read", { cause: error });
     return readFailure(this.#path, error, "catalog-damaged");
   }
@@ -59,71 +59,71 @@ export class VerifiedReader implements CatalogReader {
  */
 export class CatalogStoreOnDisk implements CatalogStore {
   readonly commands = new CommandIndex();
-  readonly #level: LevelStore;
+  readonly #db: LevelDbStore;
   readonly #reader: VerifiedReader;
   readonly #cache = new RowCache();
   /** Keys that LevelDB was just found not to have, because a door checks a new name several times. */
   readonly #absent = new Set<string>();
-  #waiting = new Map<string, Write>();
-  #leaving: ReadonlyMap<string, Write> = new Map();
+  #pending = new Map<string, Write>();
+  #writing: ReadonlyMap<string, Write> = new Map();
   /** Resolves after the last batch. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
   #batches: number;
 
-  private constructor(level: LevelStore, reader: VerifiedReader, batches: number, commands: readonly Row[]) {
-    this.#level = level;
+  private constructor(db: LevelDbStore, reader: VerifiedReader, batches: number, commands: readonly Row[]) {
+    this.#db = db;
     this.#reader = reader;
     this.#batches = batches;
-    for (const { key, value } of commands) this.commands.written(key, value);
+    for (const { key, value } of commands) this.commands.onWrite(key, value);
   }
 
   /** Takes over an open LevelDB. @throws {DepositoError} `catalog-damaged` when a write is missing in it, or a command's row is damaged. */
-  static async over(level: LevelStore): Promise<CatalogStoreOnDisk> {
-    const batches = await lastMark(level);
-    const reader = new VerifiedReader(level.path, level);
-    const commands = await reader.range({ ...everyCommandSlot, limit: commandRing.slots });
-    return new CatalogStoreOnDisk(level, reader, batches, commands);
+  static async fromDatabase(db: LevelDbStore): Promise<CatalogStoreOnDisk> {
+    const batches = await verifyMarkers(db);
+    const reader = new VerifiedReader(db.path, db);
+    const commands = await reader.range({ ...commandJournalRange, limit: commandRing.slots });
+    return new CatalogStoreOnDisk(db, reader, batches, commands);
   }
 
   get(key: Uint8Array, text = keyText(key)): Uint8Array | undefined {
-    const kept = this.#cache.get(text);
-    if (kept !== undefined) return kept;
-    const put = this.#waiting.get(text) ?? this.#leaving.get(text);
+    const cached = this.#cache.get(text);
+    if (cached !== undefined) return cached;
+    const put = this.#pending.get(text) ?? this.#writing.get(text);
     if (put !== undefined) return put.value;
     if (this.#absent.has(text)) return undefined;
     const value = this.#reader.get(key);
-    if (value === undefined) this.#noteAbsent(text);
+    if (value === undefined) this.#cacheAbsent(text);
     // The journal's rows are large, and read once in each lap of their ring.
-    else if (!isJournalKey(key)) this.#cache.keep(text, value);
+    else if (!isJournalKey(key)) this.#cache.set(text, value);
     return value;
   }
 
   async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
-    await this.#settled();
+    await this.#flush();
     return this.#reader.range(bounds);
   }
 
   put(writes: readonly Write[]): void {
     for (const write of writes) {
       const { key, value, isNew, text = keyText(key) } = write;
-      this.#waiting.set(text, write);
-      this.commands.written(key, value);
+      this.#pending.set(text, write);
+      this.commands.onWrite(key, value);
       this.#absent.delete(text);
       // A new row cannot be in the cache.
-      if (isNew !== true) this.#cache.written(text, value);
+      if (isNew !== true) this.#cache.update(text, value);
     }
   }
 
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
     this.put(writes);
-    await this.#inTurn(() => this.#writeBatch());
-    if (options.sync) await this.#level.sync();
+    await this.#serialize(() => this.#writeBatch());
+    if (options.sync) await this.#db.sync();
   }
 
   async snapshot(): Promise<CatalogSnapshot> {
-    await this.#settled();
-    const snapshot = this.#level.snapshot();
-    const reader = new VerifiedReader(this.#level.path, snapshot);
+    await this.#flush();
+    const snapshot = this.#db.snapshot();
+    const reader = new VerifiedReader(this.#db.path, snapshot);
     return {
       get: (key) => reader.get(key),
       range: (bounds) => reader.range(bounds),
@@ -134,36 +134,36 @@ export class CatalogStoreOnDisk implements CatalogStore {
   /** Ends every read under way. */
   async close(): Promise<void> {
     // If this fails, the next start applies the log again.
-    await this.#settled().catch(() => undefined);
-    await this.#level.close();
+    await this.#flush().catch(() => undefined);
+    await this.#db.close();
   }
 
-  #noteAbsent(key: string): void {
-    if (this.#absent.size >= mostAbsent) this.#absent.clear();
+  #cacheAbsent(key: string): void {
+    if (this.#absent.size >= maxAbsentKeys) this.#absent.clear();
     this.#absent.add(key);
   }
 
   /** Resolves when LevelDB has everything that was put so far. */
-  async #settled(): Promise<void> {
-    if (this.#waiting.size === 0 && this.#leaving.size === 0) return;
-    await this.#inTurn(async () => this.#waiting.size > 0 && (await this.#writeBatch()));
+  async #flush(): Promise<void> {
+    if (this.#pending.size === 0 && this.#writing.size === 0) return;
+    await this.#serialize(async () => this.#pending.size > 0 && (await this.#writeBatch()));
   }
 
   /** Writes batches one at a time, because two could overtake each other. */
-  #inTurn(work: () => Promise<unknown>): Promise<unknown> {
-    const done = this.#turn.then(work);
+  #serialize(work: () => Promise<unknown>): Promise<unknown> {
+    const done = this.#queue.then(work);
     // After a failed batch nothing is written or read any more.
-    this.#turn = done;
+    this.#queue = done;
     done.catch(() => undefined);
     return done;
   }
 
   /** Writes everything that was put so far, with a mark. */
   async #writeBatch(): Promise<void> {
-    this.#leaving = this.#waiting;
-    this.#waiting = new Map();
+    this.#writing = this.#pending;
+    this.#pending = new Map();
     this.#batches += 1;
-    await this.#level.write(batchOf(this.#leaving.values(), this.#batches), { sync: false });
-    this.#leaving = new Map();
+    await this.#db.write(encodeBatch(this.#writing.values(), this.#batches), { sync: false });
+    this.#writing = new Map();
   }
 }

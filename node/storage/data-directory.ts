@@ -5,17 +5,17 @@ import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/logger.ts";
 import type { CatalogView, Founding, Write } from "../catalog/types.ts";
 import type { LogPosition } from "../raft/types.ts";
-import { type AppliedOf, openCatalog, writeCatalog } from "./catalog-files.ts";
-import { namesIn } from "./directories.ts";
+import { openCatalog, type ReadApplied, writeCatalog } from "./catalog-files.ts";
+import { listDirectory } from "./directories.ts";
 import type { DiskLock, StorageDisk } from "./disk.ts";
-import { freshBase } from "./entry-codec.ts";
+import { newLogBase } from "./entry-codec.ts";
 import { FailStop } from "./fail-stop.ts";
 import { createHardState, type HardStateFile, type HardStateWrites, loadHardState } from "./hard-state-file.ts";
-import { layoutOf, meaningOf } from "./layout.ts";
+import { classifyName, layoutOf } from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { createLog } from "./log-files.ts";
 import { openStores, removeStrayGenerations } from "./opened-stores.ts";
-import { defaultTuning, type Place, type StorageTuning } from "./place.ts";
+import { defaultTuning, type StorageContext, type StorageTuning } from "./place.ts";
 import type { DataDirectory, NodeIdentity, OpenedStores } from "./types.ts";
 
 export interface DataDirectoryOptions {
@@ -23,10 +23,10 @@ export interface DataDirectoryOptions {
   readonly nodeId: NodeId;
   readonly disk: StorageDisk;
   readonly logger: Logger;
-  readonly appliedOf: AppliedOf;
+  readonly readApplied: ReadApplied;
   readonly tuning?: Partial<StorageTuning> | undefined;
   /** No node runs on it: the release that it is of must still open it. */
-  readonly keepsForm?: boolean;
+  readonly keepsFormat?: boolean;
   /** Called when the directory, which was found to be a node's, is free again; also where it was refused. */
   readonly onReleased?: () => Promise<void>;
 }
@@ -38,14 +38,14 @@ export interface DataDirectoryOptions {
  *   files, or its hard-state file is damaged beyond use; `storage-failed`.
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
-  const place = placeOf(options);
+  const context = createStorageContext(options);
   // Before the lock, so that a mistyped path does not get one.
-  await refuseForeign(options);
-  const lock = await lockDirectory(options.disk, place.layout);
+  await refuseForeignDirectory(options);
+  const lock = await lockDirectory(options.disk, context.layout);
   try {
-    await refuseForeign(options);
-    const hardState = await bootHardState(place, options);
-    return new DataDirectoryOnDisk(place, options, lock, hardState);
+    await refuseForeignDirectory(options);
+    const hardState = await bootHardState(context, options);
+    return new DataDirectoryOnDisk(context, options, lock, hardState);
   } catch (error) {
     await lock.release();
     await options.onReleased?.();
@@ -54,24 +54,27 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 }
 
 /** What the stores of the directory share. */
-export function placeOf(options: Omit<DataDirectoryOptions, "nodeId" | "appliedOf">): Place {
+export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId" | "readApplied">): StorageContext {
   return {
     layout: layoutOf(options.path),
     disk: options.disk,
     failStop: new FailStop(),
     logger: options.logger,
     tuning: { ...defaultTuning, ...options.tuning },
-    openLevels: new Set(),
+    openDatabases: new Set(),
   };
 }
 
 /** @throws {DepositoError} `data-directory-foreign` when other things than a node's data lie there. */
-export async function refuseForeign({ path, disk }: Pick<DataDirectoryOptions, "path" | "disk">): Promise<void> {
-  const names = await namesIn(disk, path).catch((error: unknown) => {
+export async function refuseForeignDirectory({
+  path,
+  disk,
+}: Pick<DataDirectoryOptions, "path" | "disk">): Promise<void> {
+  const names = await listDirectory(disk, path).catch((error: unknown) => {
     throw new DepositoError("data-directory-foreign", `cannot read ${path}: ${String(error)}`, { cause: error });
   });
   if (names.includes("hard-state")) return;
-  const foreign = names.filter((name) => meaningOf(name).type !== "ignored");
+  const foreign = names.filter((name) => classifyName(name).type !== "ignored");
   if (foreign.length === 0) return;
   throw new DepositoError(
     "data-directory-foreign",
@@ -81,18 +84,18 @@ export async function refuseForeign({ path, disk }: Pick<DataDirectoryOptions, "
 }
 
 async function bootHardState(
-  place: Place,
-  { nodeId, keepsForm = false }: DataDirectoryOptions,
+  context: StorageContext,
+  { nodeId, keepsFormat = false }: DataDirectoryOptions,
 ): Promise<HardStateFile | undefined> {
-  const loaded = await loadHardState(place.layout, { ...place, keepsForm });
+  const loaded = await loadHardState(context.layout, { ...context, keepsFormat });
   if (loaded === undefined) return undefined;
   const { file, slotDamaged } = loaded;
   try {
     const { state } = file;
     if (state.nodeId !== nodeId) {
-      throw otherNodesError(place.layout.root, state.nodeId, nodeId);
+      throw wrongNodeError(context.layout.root, state.nodeId, nodeId);
     }
-    if (slotDamaged) place.logger.error({ boots: state.boots }, "one slot of the hard-state file is damaged");
+    if (slotDamaged) context.logger.error({ boots: state.boots }, "one slot of the hard-state file is damaged");
     await file.update({ boots: state.boots + 1, lost: slotDamaged ? "claim" : state.lost });
     return file;
   } catch (error) {
@@ -101,7 +104,7 @@ async function bootHardState(
   }
 }
 
-export function otherNodesError(path: string, owner: NodeId, nodeId: NodeId): DepositoError {
+export function wrongNodeError(path: string, owner: NodeId, nodeId: NodeId): DepositoError {
   return new DepositoError(
     "data-directory-foreign",
     `${path} belongs to node ${owner}, not to ${nodeId}: start ${owner} on it, or correct the dataDir of ${nodeId}`,
@@ -110,16 +113,21 @@ export function otherNodesError(path: string, owner: NodeId, nodeId: NodeId): De
 
 class DataDirectoryOnDisk implements DataDirectory {
   readonly path: string;
-  readonly #place: Place;
+  readonly #context: StorageContext;
   readonly #options: DataDirectoryOptions;
   readonly #lock: DiskLock;
   #hardState: HardStateFile | undefined;
   #stores: Awaited<ReturnType<typeof openStores>> | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(place: Place, options: DataDirectoryOptions, lock: DiskLock, hardState: HardStateFile | undefined) {
+  constructor(
+    context: StorageContext,
+    options: DataDirectoryOptions,
+    lock: DiskLock,
+    hardState: HardStateFile | undefined,
+  ) {
     this.path = options.path;
-    this.#place = place;
+    this.#context = context;
     this.#options = options;
     this.#lock = lock;
     this.#hardState = hardState;
@@ -150,7 +158,7 @@ class DataDirectoryOnDisk implements DataDirectory {
   async claim(incarnation: Incarnation): Promise<NodeIdentity> {
     invariant(this.#hardState === undefined, () => `${this.path} is claimed already`);
     this.#hardState = await createHardState(
-      this.#place.layout,
+      this.#context.layout,
       {
         nodeId: this.#options.nodeId,
         incarnation,
@@ -158,37 +166,37 @@ class DataDirectoryOnDisk implements DataDirectory {
         boots: 1,
         term: term(0),
         votedFor: undefined,
-        promised: promisedAtBase(beforeAll),
+        promised: ackedAtBase(emptyLogBase),
         lost: "nothing",
         logGeneration: 0,
         catalogGeneration: 0,
         catalogCondemned: false,
         restored: undefined,
       },
-      this.#place,
+      this.#context,
     );
     return { nodeId: this.#options.nodeId, incarnation, clusterId: undefined };
   }
 
-  async found(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void> {
+  async bootstrap(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void> {
     const hardState = this.#claimedState();
-    await removeStrayGenerations(this.#place, hardState);
-    await writeCatalog(this.#place, 1, catalog);
-    await this.#beginLog(base);
+    await removeStrayGenerations(this.#context, hardState);
+    await writeCatalog(this.#context, 1, catalog);
+    await this.#createLog(base);
     await hardState.update({
       clusterId: founding.clusterId,
       logGeneration: 1,
       catalogGeneration: 1,
-      promised: promisedAtBase(base),
+      promised: ackedAtBase(base),
       term: term(Math.max(base.term, hardState.state.term)),
     });
   }
 
-  async foundRestored(founding: Founding, change: (catalog: CatalogView) => readonly Write[]): Promise<void> {
+  async bootstrapFromBackup(founding: Founding, change: (catalog: CatalogView) => readonly Write[]): Promise<void> {
     const hardState = this.#claimedState();
     const { catalogGeneration, term: currentTerm } = hardState.state;
-    await removeStrayGenerations(this.#place, hardState);
-    const opened = await openCatalog(this.#place, catalogGeneration, this.#options.appliedOf);
+    await removeStrayGenerations(this.#context, hardState);
+    const opened = await openCatalog(this.#context, catalogGeneration, this.#options.readApplied);
     if (typeof opened === "string")
       throw new DepositoError(
         "backup-damaged",
@@ -198,29 +206,29 @@ class DataDirectoryOnDisk implements DataDirectory {
     let applied: LogPosition;
     try {
       await catalog.write(change(catalog), { sync: true });
-      applied = this.#options.appliedOf(catalog);
+      applied = this.#options.readApplied(catalog);
     } finally {
       await catalog.close();
     }
-    await this.#beginLog(applied);
+    await this.#createLog(applied);
     await hardState.update({
       clusterId: founding.clusterId,
       logGeneration: 1,
-      promised: promisedAtBase(applied),
+      promised: ackedAtBase(applied),
       term: term(Math.max(applied.term, currentTerm)),
     });
   }
 
   async join(clusterId: ClusterId): Promise<void> {
     const hardState = this.#claimedState();
-    await removeStrayGenerations(this.#place, hardState);
-    await this.#beginLog(beforeAll);
+    await removeStrayGenerations(this.#context, hardState);
+    await this.#createLog(emptyLogBase);
     // The replicas on this disk are still to be compared with the catalog of the backup.
-    await hardState.update({ clusterId, logGeneration: 1, promised: promisedAtBase(beforeAll), catalogGeneration: 0 });
+    await hardState.update({ clusterId, logGeneration: 1, promised: ackedAtBase(emptyLogBase), catalogGeneration: 0 });
   }
 
-  async #beginLog(base: LogPosition): Promise<void> {
-    const log = await createLog(this.#place, 1, freshBase(base));
+  async #createLog(base: LogPosition): Promise<void> {
+    const log = await createLog(this.#context, 1, newLogBase(base));
     await log.close();
   }
 
@@ -235,7 +243,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     const hardState = this.#hardState;
     invariant(hardState?.state.clusterId !== undefined, () => `${this.path} belongs to no group yet`);
     invariant(this.#stores === undefined, () => `${this.path} is open already`);
-    this.#stores = await openStores(this.#place, hardState, this.#options.appliedOf);
+    this.#stores = await openStores(this.#context, hardState, this.#options.readApplied);
     return this.#stores;
   }
 
@@ -243,11 +251,11 @@ class DataDirectoryOnDisk implements DataDirectory {
     await this.#hardState?.countStart();
   }
 
-  async refuse(): Promise<void> {
-    await this.#hardState?.refuse();
+  async markStartRefused(): Promise<void> {
+    await this.#hardState?.markStartRefused();
   }
 
-  async replicasCompared(): Promise<void> {
+  async markReplicasCompared(): Promise<void> {
     await this.#hardState?.update({ restored: undefined });
   }
 
@@ -260,7 +268,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     try {
       await this.#stores?.close();
       // A failed switch may have left some open.
-      for (const level of this.#place.openLevels) await level.close();
+      for (const db of this.#context.openDatabases) await db.close();
       await this.#hardState?.close();
     } finally {
       await this.#lock.release();
@@ -269,9 +277,9 @@ class DataDirectoryOnDisk implements DataDirectory {
   }
 }
 
-const beforeAll: LogPosition = { index: logIndex(0), term: term(0) };
+const emptyLogBase: LogPosition = { index: logIndex(0), term: term(0) };
 
-function promisedAtBase(base: LogPosition) {
-  const { index, chain } = freshBase(base);
+function ackedAtBase(base: LogPosition) {
+  const { index, chain } = newLogBase(base);
   return { index, chain };
 }

@@ -1,5 +1,5 @@
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
-import { LevelClosedError, LevelDamagedError, systemCode } from "./disk.ts";
+import { LevelDbClosedError, LevelDbDamagedError, systemErrorCode } from "./disk.ts";
 
 /**
  * What an error of a disk means. This is the only place that decides its consequences:
@@ -8,35 +8,35 @@ import { LevelClosedError, LevelDamagedError, systemCode } from "./disk.ts";
  *   unreadable     the bytes may be right                     they are kept, read from another node, and tried again later
  *   write-failed   acknowledged bytes may be gone             the process ends (`fail-stop.ts`)
  */
-export type DiskFinding = "wrong-bytes" | "unreadable" | "write-failed";
+export type DiskErrorKind = "corrupt" | "unreadable" | "write-failed";
 
 /** Classifies every error of a disk. A missing file is handled before by the code that looks for it. */
-export function findingOf(error: unknown, during: "reading" | "writing"): DiskFinding {
+export function classifyDiskError(error: unknown, during: "reading" | "writing"): DiskErrorKind {
   if (during === "writing") return "write-failed";
-  const isDamage = error instanceof LevelDamagedError || systemCode(error) === "LEVEL_CORRUPTION";
+  const isDamage = error instanceof LevelDbDamagedError || systemErrorCode(error) === "LEVEL_CORRUPTION";
   // LevelDB gives a code only with some of its errors.
-  return isDamage || /^(Error: )?Corruption:/.test(String(error)) ? "wrong-bytes" : "unreadable";
+  return isDamage || /^(Error: )?Corruption:/.test(String(error)) ? "corrupt" : "unreadable";
 }
 
 /**
  * The error for a failed read: `damaged` for wrong bytes, else `storage-unreadable`. Errors that are classified
  * already, and those of a closed reader, stay as they are.
  */
-export function readFailure(what: string, cause: unknown, damaged: ErrorCode): Error {
-  if (cause instanceof DepositoError || cause instanceof LevelClosedError) return cause;
-  const isDamaged = findingOf(cause, "reading") === "wrong-bytes";
+export function readFailure(subject: string, cause: unknown, damaged: ErrorCode): Error {
+  if (cause instanceof DepositoError || cause instanceof LevelDbClosedError) return cause;
+  const isDamaged = classifyDiskError(cause, "reading") === "corrupt";
   return isDamaged
-    ? new DepositoError(damaged, `${what} is damaged: ${reasonOf(cause)}`, { cause })
-    : new DepositoError("storage-unreadable", `${what} cannot be read now: ${reasonOf(cause)}`, { cause });
+    ? new DepositoError(damaged, `${subject} is damaged: ${reasonOf(cause)}`, { cause })
+    : new DepositoError("storage-unreadable", `${subject} cannot be read now: ${reasonOf(cause)}`, { cause });
 }
 
 /** @throws {DepositoError} `storage-unreadable`, for a disk that does not tell its room now */
-export function unmeasured(path: string, cause: unknown): never {
+export function throwSpaceUnknown(path: string, cause: unknown): never {
   throw readFailure(`the room in ${path}`, cause, "storage-unreadable");
 }
 
 /** The beginning of the message of a node that cannot start. */
-export function unreadableAtStart(path: string): string {
+export function unreadableAtStartMessage(path: string): string {
   return (
     `${path} cannot be read now, and nothing in it was changed. Look at its owner and rights, whether its disk has room, is mounted and sound, ` +
     "whether all of it was copied, and how many files may be open, and start the node again"

@@ -8,7 +8,7 @@ import type { Write } from "../catalog/types.ts";
  *   `systemDisk` (system/system-disk.ts)      │  the simulator's disk, in memory: it forgets, tears, fails, fills and flips
  *   node:fs, LevelDB and its files     │
  *
- * Files reject with the system's own error, which `systemCode` classifies. What was written is durable only behind a sync:
+ * Files reject with the system's own error, which `systemErrorCode` classifies. What was written is durable only behind a sync:
  * bytes behind `syncFile`, names behind `syncDirectory`.
  */
 export interface StorageDisk {
@@ -45,7 +45,7 @@ export interface StorageDisk {
   /** Whether there was such a file. */
   unlink(path: string): Promise<boolean>;
   /** The room on the file system of `path`. */
-  room(path: string): Promise<DiskRoom>;
+  space(path: string): Promise<DiskSpace>;
 
   /**
    * Locks the folder `path`, which is made with its parents where it is missing, until release or the end of this process.
@@ -54,29 +54,29 @@ export interface StorageDisk {
   lock(path: string): Promise<DiskLock>;
 
   /** Creates a LevelDB where there is nothing; it and its name are durable when it resolves. */
-  createLevel(path: string, memory: LevelMemory): Promise<LevelHandle>;
+  createLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
   /** What a LevelDB takes on the disk. */
-  levelBytes(path: string): Promise<number>;
+  levelDbBytes(path: string): Promise<number>;
   /**
    * Cuts the write-ahead log of a LevelDB that is not open at the first batch that a crash left damaged or incomplete. It
    * then opens with the state after one of its batches, the last synced one or a later. Undefined: nothing had to be cut.
    */
-  cutLevel(path: string): Promise<LevelCut | undefined>;
+  repairLevelDb(path: string): Promise<WalTruncation | undefined>;
   /**
-   * Opens a LevelDB that exists. Without `cutLevel` before, batches that were not synced may be missing in the middle.
+   * Opens a LevelDB that exists. Without `repairLevelDb` before, batches that were not synced may be missing in the middle.
    * @throws {LevelDamagedError} and {LevelLockedError}; anything else says nothing about its content.
    */
-  openLevel(path: string, memory: LevelMemory): Promise<LevelHandle>;
+  openLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
 }
 
-export interface DiskRoom {
+export interface DiskSpace {
   /** What an unprivileged process may still write; 0 when inodes are short. */
   readonly freeBytes: number;
   readonly totalBytes: number;
 }
 
 /** What one LevelDB may take, in bytes; a write buffer may be held twice. */
-export interface LevelMemory {
+export interface LevelDbMemory {
   readonly writeBufferBytes: number;
   readonly cacheBytes: number;
 }
@@ -97,7 +97,7 @@ export interface KeyRange {
  * Reads of a LevelDB, or of a snapshot. Values are not verified: a damaged one may be returned.
  * @throws {LevelClosedError}; LevelDB's own error when it notices damage by itself.
  */
-export interface LevelReader {
+export interface LevelDbReader {
   get(key: Uint8Array): Uint8Array | undefined;
   /**
    * Rows in key order, in groups of about `groupBytes`, all as of the first call. A walk that ends has seen every row that
@@ -109,23 +109,23 @@ export interface LevelReader {
 }
 
 /** The content at one moment; must be closed. */
-export interface LevelSnapshot extends LevelReader {
+export interface LevelDbSnapshot extends LevelDbReader {
   close(): Promise<void>;
 }
 
 /** An open LevelDB of raw bytes. */
-export interface LevelHandle extends LevelReader {
+export interface LevelDbHandle extends LevelDbReader {
   /** All or nothing. With `sync` this write is durable; the ones before it only if each was synced too, else after `sync()`. */
   write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void>;
   /** Makes every write so far durable. */
   sync(): Promise<void>;
-  snapshot(): LevelSnapshot;
+  snapshot(): LevelDbSnapshot;
   /** Ends every read under way. */
   close(): Promise<void>;
 }
 
-/** What `cutLevel` took away. */
-export interface LevelCut {
+/** What `repairLevelDb` took away. */
+export interface WalTruncation {
   readonly path: string;
   readonly keptBytes: number;
   readonly lostBytes: number;
@@ -139,12 +139,12 @@ export interface DiskLock {
 }
 
 /** The files of a LevelDB are damaged, and it must be replaced. A missing one is another error: it may be unmounted. */
-export class LevelDamagedError extends Error {
+export class LevelDbDamagedError extends Error {
   override readonly name = "LevelDamagedError";
 }
 
 /** Another handle has the folder open. */
-export class LevelLockedError extends Error {
+export class LevelDbLockedError extends Error {
   override readonly name = "LevelLockedError";
   readonly holder: "this process" | "another process";
 
@@ -155,11 +155,11 @@ export class LevelLockedError extends Error {
 }
 
 /** The handle, or the snapshot, was closed by its owner, before the read or during it. */
-export class LevelClosedError extends Error {
+export class LevelDbClosedError extends Error {
   override readonly name = "LevelClosedError";
 }
 
 /** The system's name for what went wrong, such as `ENOSPC`; undefined for an error that is not the system's. */
-export function systemCode(error: unknown): string | undefined {
+export function systemErrorCode(error: unknown): string | undefined {
   return error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
 }

@@ -25,14 +25,14 @@ export interface ChainedPosition extends LogPosition {
   readonly chain: string;
 }
 
-/** The entry's bytes on disk, continuing the chain after `before`, and the new end of the log. */
-export function encodeEntry(entry: Entry, before: ChainedPosition): { value: Uint8Array; at: ChainedPosition } {
+/** The entry's bytes on disk, continuing the chain after `previous`, and the new end of the log. */
+export function encodeEntry(entry: Entry, previous: ChainedPosition): { value: Uint8Array; at: ChainedPosition } {
   invariant(
-    entry.index === before.index + 1 && entry.term >= before.term,
-    () => `entry ${entry.index} of term ${entry.term} cannot follow ${before.index} of term ${before.term}`,
+    entry.index === previous.index + 1 && entry.term >= previous.term,
+    () => `entry ${entry.index} of term ${entry.term} cannot follow ${previous.index} of term ${previous.term}`,
   );
   const value = Buffer.allocUnsafe(headerBytes + entry.data.byteLength);
-  value.write(before.chain, chainBytes, "hex");
+  value.write(previous.chain, chainBytes, "hex");
   value.writeBigUInt64BE(BigInt(entry.index), 32);
   value.writeBigUInt64BE(BigInt(entry.term), 40);
   value.writeUInt8(kinds.indexOf(entry.kind), 48);
@@ -42,23 +42,26 @@ export function encodeEntry(entry: Entry, before: ChainedPosition): { value: Uin
   return { value, at: { index: entry.index, term: entry.term, chain } };
 }
 
-/** The entry after `before`, or what is wrong with its bytes. */
+/** The entry after `previous`, or what is wrong with its bytes. */
 export function decodeEntry(
   bytes: Uint8Array,
-  before: ChainedPosition,
+  previous: ChainedPosition,
 ): { readonly entry: Entry; readonly at: ChainedPosition } | { readonly damage: string } {
-  const read = decodeAlone(bytes, logIndex(before.index + 1));
+  const read = decodeUnchained(bytes, logIndex(previous.index + 1));
   if ("damage" in read) return read;
-  if (read.chainBefore !== before.chain) return { damage: `entry ${read.at.index} does not continue the one before` };
-  if (read.at.term < before.term) return { damage: `entry ${read.at.index} goes back to term ${read.at.term}` };
+  if (read.previousChain !== previous.chain)
+    return { damage: `entry ${read.at.index} does not continue the one before` };
+  if (read.at.term < previous.term) return { damage: `entry ${read.at.index} goes back to term ${read.at.term}` };
   return read;
 }
 
 /** The entry at `index`, checked by itself and not against the one before. */
-export function decodeAlone(
+export function decodeUnchained(
   bytes: Uint8Array,
   index: LogIndex,
-): { readonly entry: Entry; readonly at: ChainedPosition; readonly chainBefore: string } | { readonly damage: string } {
+):
+  | { readonly entry: Entry; readonly at: ChainedPosition; readonly previousChain: string }
+  | { readonly damage: string } {
   const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (value.byteLength < headerBytes) return { damage: `entry ${index} is cut to ${value.byteLength} bytes` };
   const chain = value.toString("hex", 0, chainBytes);
@@ -71,12 +74,12 @@ export function decodeAlone(
   return {
     entry: { index, term: at.term, kind, data: value.subarray(headerBytes) },
     at,
-    chainBefore: value.toString("hex", chainBytes, 2 * chainBytes),
+    previousChain: value.toString("hex", chainBytes, 2 * chainBytes),
   };
 }
 
 /** The beginning of a new log after `base`, which is the founding or a snapshot. */
-export function freshBase(base: LogPosition): ChainedPosition {
+export function newLogBase(base: LogPosition): ChainedPosition {
   return { index: base.index, term: base.term, chain: digest(Buffer.from(`log after ${base.index} of ${base.term}`)) };
 }
 

@@ -6,7 +6,7 @@ import { DepositoError } from "../base/errors.ts";
  * LevelDB acknowledges synced writes after an ENOSPC and loses them.
  */
 export class FailStop {
-  #first: DepositoError | undefined;
+  #firstFailure: DepositoError | undefined;
   #onFailure: (error: DepositoError) => void = () => undefined;
 
   /** Reports the first failure at once, even when the failed write is not awaited. */
@@ -16,32 +16,32 @@ export class FailStop {
 
   /** @throws {DepositoError} `storage-failed` when any guarded write failed before. */
   check(): void {
-    if (this.#first !== undefined) {
-      throw new DepositoError("storage-failed", `the disk failed before: ${this.#first.message}`, {
-        cause: this.#first,
+    if (this.#firstFailure !== undefined) {
+      throw new DepositoError("storage-failed", `the disk failed before: ${this.#firstFailure.message}`, {
+        cause: this.#firstFailure,
       });
     }
   }
 
   /**
-   * Does one write or sync, unless one failed before; `what` says which in the error.
+   * Does one write or sync, unless one failed before; `operation` says which in the error.
    * @throws {DepositoError} `storage-failed`
    */
-  async guard<T>(what: string, write: () => Promise<T>): Promise<T> {
+  async guard<T>(operation: string, write: () => Promise<T>): Promise<T> {
     this.check();
     try {
       return await write();
     } catch (error) {
-      throw this.fail(what, error);
+      throw this.fail(operation, error);
     }
   }
 
   /** Ends all writing from now on; the error to throw. */
-  fail(what: string, cause: unknown): DepositoError {
+  fail(operation: string, cause: unknown): DepositoError {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const error = new DepositoError("storage-failed", `${what}: ${reason}`, { cause });
-    if (this.#first === undefined) {
-      this.#first = error;
+    const error = new DepositoError("storage-failed", `${operation}: ${reason}`, { cause });
+    if (this.#firstFailure === undefined) {
+      this.#firstFailure = error;
       this.#onFailure(error);
     }
     return error;

@@ -1,5 +1,5 @@
 import type { Logger } from "../base/logger.ts";
-import { FormatChange, isOfFirstFormat } from "../catalog/first-format.ts";
+import { FormatUpgrade, isFirstFormat } from "../catalog/first-format.ts";
 import type { KeyRange } from "../catalog/key-space.ts";
 import { keyAfter } from "../catalog/keys.ts";
 import { readMeta } from "../catalog/meta.ts";
@@ -7,9 +7,9 @@ import type { Row } from "../catalog/tables.ts";
 import type { CatalogReader } from "../catalog/types.ts";
 import type { CatalogInstaller, CatalogStore } from "./types.ts";
 
-const rowsAtOnce = 2000;
+const rowsPerPage = 2000;
 
-export interface FormatChangeOptions {
+export interface FormatMigrationOptions {
   readonly catalog: CatalogStore;
   readonly installCatalog: () => Promise<CatalogInstaller>;
   readonly logger: Logger;
@@ -22,24 +22,24 @@ export interface FormatChangeOptions {
  * is durable: a node that ends meanwhile begins again.
  * @throws {DepositoError} `catalog-damaged`; `not-enough-space` or `storage-unreadable`, for the room; `storage-failed`
  */
-export async function inPresentFormat(options: FormatChangeOptions): Promise<CatalogStore> {
+export async function migrateCatalogFormat(options: FormatMigrationOptions): Promise<CatalogStore> {
   const { catalog, installCatalog, logger, onProgress } = options;
-  if (!isOfFirstFormat(catalog)) return catalog;
+  if (!isFirstFormat(catalog)) return catalog;
   const installer = await installCatalog();
   const { files } = readMeta(catalog).totals;
   logger.info({ files }, "the catalog is written anew, in the format of this release");
-  const change = new FormatChange(catalog);
+  const migration = new FormatUpgrade(catalog);
   let [rows, percent] = [0, 0];
-  for await (const page of pagesOf(catalog, change.ranges)) {
-    await installer.write(change.rowsFor(page));
+  for await (const page of pagesOf(catalog, migration.ranges)) {
+    await installer.write(migration.convert(page));
     rows += page.length;
-    const done = Math.min(99, Math.floor((100 * rows) / (files + rowsAtOnce)));
+    const done = Math.min(99, Math.floor((100 * rows) / (files + rowsPerPage)));
     if (done > percent) onProgress(done);
     if (Math.floor(done / 10) > Math.floor(percent / 10))
       logger.info({ percent: done }, "the catalog is being written");
     percent = Math.max(done, percent);
   }
-  await installer.write([change.lastRow]);
+  await installer.write([migration.metaRow]);
   const written = await installer.complete();
   logger.info({ files }, "the catalog is in the format of this release");
   return written;
@@ -48,11 +48,11 @@ export async function inPresentFormat(options: FormatChangeOptions): Promise<Cat
 /** Each page is read while the one before is worked on. */
 async function* pagesOf(catalog: CatalogReader, ranges: readonly KeyRange[]): AsyncGenerator<readonly Row[]> {
   for (const range of ranges) {
-    let next: Promise<readonly Row[]> | undefined = catalog.range({ ...range, limit: rowsAtOnce });
+    let next: Promise<readonly Row[]> | undefined = catalog.range({ ...range, limit: rowsPerPage });
     while (next !== undefined) {
       const page: readonly Row[] = await next;
-      const last = page.length < rowsAtOnce ? undefined : page.at(-1);
-      next = last && catalog.range({ ...range, from: keyAfter(last.key), limit: rowsAtOnce });
+      const last = page.length < rowsPerPage ? undefined : page.at(-1);
+      next = last && catalog.range({ ...range, from: keyAfter(last.key), limit: rowsPerPage });
       next?.catch(() => undefined); // it is awaited later, or never where the page before could not be written
       yield page;
     }

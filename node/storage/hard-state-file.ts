@@ -1,9 +1,9 @@
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
-import { syncDirectory, syncPathTo } from "./directories.ts";
-import { type StorageDisk, systemCode } from "./disk.ts";
+import { syncAncestors, syncDirectory } from "./directories.ts";
+import { type StorageDisk, systemErrorCode } from "./disk.ts";
 import type { FailStop } from "./fail-stop.ts";
-import { decodeSlot, encodeSlot, type StoredState, slotBytes } from "./hard-state-slot.ts";
+import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "./hard-state-slot.ts";
 import type { Layout } from "./layout.ts";
 
 /**
@@ -35,16 +35,20 @@ export interface HardStateWrites {
   readonly found: number;
 }
 
-interface Parts {
+interface HardStateOptions {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   /** A file of the first release stays one, which that release can open again: it has no field for what does not count. */
-  readonly keepsForm?: boolean;
+  readonly keepsFormat?: boolean;
 }
 
 /** Creates the file with `state` in both slots; it appears under its name whole and synced, or not at all. */
-export async function createHardState(layout: Layout, state: StoredState, parts: Parts): Promise<HardStateFile> {
-  const { disk, failStop } = parts;
+export async function createHardState(
+  layout: Layout,
+  state: StoredHardState,
+  options: HardStateOptions,
+): Promise<HardStateFile> {
+  const { disk, failStop } = options;
   return failStop.guard("creating the hard-state file", async () => {
     await disk.unlink(layout.newHardState);
     const fd = await disk.create(layout.newHardState);
@@ -58,11 +62,11 @@ export async function createHardState(layout: Layout, state: StoredState, parts:
       disk.close(fd);
     }
     await disk.rename(layout.newHardState, layout.hardState);
-    await syncHardStateName(layout, parts);
+    await syncHardStateName(layout, options);
     return new HardStateFile(
       await disk.open(layout.hardState, "synced"),
-      { sequence: 1, state, writesFound: 1 },
-      parts,
+      { sequence: 1, state, writesAtOpen: 1 },
+      options,
     );
   });
 }
@@ -72,10 +76,10 @@ export async function createHardState(layout: Layout, state: StoredState, parts:
  * sees, and a power cut takes away. After a sync that failed that cannot be told any more, since the next one succeeds: such a
  * disk may still lose the file, and without it the directory is refused.
  */
-async function syncHardStateName({ root }: Layout, { disk, failStop }: Parts): Promise<void> {
+async function syncHardStateName({ root }: Layout, { disk, failStop }: HardStateOptions): Promise<void> {
   await failStop.guard(`syncing ${root}`, async () => {
     await syncDirectory(disk, root);
-    await syncPathTo(disk, root);
+    await syncAncestors(disk, root);
   });
 }
 
@@ -83,9 +87,9 @@ async function syncHardStateName({ root }: Layout, { disk, failStop }: Parts): P
  * Reads the file, whose name is durable then; undefined when there is none.
  * @throws {DepositoError} `data-directory-foreign` when neither slot is whole; `storage-failed`.
  */
-export async function loadHardState(layout: Layout, parts: Parts): Promise<LoadedHardState | undefined> {
-  const { disk, failStop } = parts;
-  const slots = await readSlots(layout, parts);
+export async function loadHardState(layout: Layout, options: HardStateOptions): Promise<LoadedHardState | undefined> {
+  const { disk, failStop } = options;
+  const slots = await readSlots(layout, options);
   if (slots === undefined) return undefined;
   const [newest] = slots.filter((slot) => slot !== undefined).sort((one, other) => other.sequence - one.sequence);
   if (newest === undefined) {
@@ -95,24 +99,27 @@ export async function loadHardState(layout: Layout, parts: Parts): Promise<Loade
         "cluster, move its data directory away, and add it again.",
     );
   }
-  const { place, state } = newest;
+  const { page, state } = newest;
   // The next write must not be made over the newest slot, wherever the disk has put that.
-  const sequence = newest.sequence + (isInPlace(newest) ? 0 : 1);
-  invariant((sequence + 1) % 2 !== place, () => `slot ${sequence + 1} would replace the newest one`);
+  const sequence = newest.sequence + (isOnExpectedPage(newest) ? 0 : 1);
+  invariant((sequence + 1) % 2 !== page, () => `slot ${sequence + 1} would replace the newest one`);
   const fd = await failStop.guard(`opening ${layout.hardState}`, () => disk.open(layout.hardState, "synced"));
-  const slotDamaged = !slots.every((slot) => slot !== undefined && isInPlace(slot));
+  const slotDamaged = !slots.every((slot) => slot !== undefined && isOnExpectedPage(slot));
   // The damaged one may have been the newest.
-  const writesFound = newest.sequence + (slotDamaged ? 1 : 0);
-  return { file: new HardStateFile(fd, { sequence, state, writesFound }, parts), slotDamaged };
+  const writesAtOpen = newest.sequence + (slotDamaged ? 1 : 0);
+  return { file: new HardStateFile(fd, { sequence, state, writesAtOpen }, options), slotDamaged };
 }
 
 /** Both slots, by their places; undefined when there is no file. */
-async function readSlots(layout: Layout, parts: Parts): Promise<readonly (FoundSlot | undefined)[] | undefined> {
-  const { disk, failStop } = parts;
+async function readSlots(
+  layout: Layout,
+  options: HardStateOptions,
+): Promise<readonly (FoundSlot | undefined)[] | undefined> {
+  const { disk, failStop } = options;
   const fd = await failStop.guard(`opening ${layout.hardState}`, () => openExisting(disk, layout.hardState));
   if (fd === undefined) return undefined;
   try {
-    await syncHardStateName(layout, parts);
+    await syncHardStateName(layout, options);
     return await failStop.guard(`reading ${layout.hardState}`, async () => [
       await readSlot(disk, fd, 0),
       await readSlot(disk, fd, 1),
@@ -126,28 +133,28 @@ async function openExisting(disk: StorageDisk, path: string): Promise<number | u
   try {
     return await disk.open(path, "read");
   } catch (error) {
-    if (systemCode(error) === "ENOENT") return undefined;
+    if (systemErrorCode(error) === "ENOENT") return undefined;
     throw error;
   }
 }
 
 interface FoundSlot {
   /** Number of the page that it lies in. */
-  readonly place: number;
+  readonly page: number;
   readonly sequence: number;
-  readonly state: StoredState;
+  readonly state: StoredHardState;
 }
 
-async function readSlot(disk: StorageDisk, fd: number, place: number): Promise<FoundSlot | undefined> {
+async function readSlot(disk: StorageDisk, fd: number, page: number): Promise<FoundSlot | undefined> {
   const bytes = Buffer.alloc(slotBytes);
-  const filled = await disk.read(fd, bytes, place * pageBytes);
+  const filled = await disk.read(fd, bytes, page * pageBytes);
   const slot = decodeSlot(bytes.subarray(0, filled));
-  return slot && { place, ...slot };
+  return slot && { page, ...slot };
 }
 
 /** A whole slot in the place of the other was misdirected by the disk: it counts, but what lay there is lost. */
-function isInPlace({ place, sequence }: FoundSlot): boolean {
-  return sequence % 2 === place;
+function isOnExpectedPage({ page, sequence }: FoundSlot): boolean {
+  return sequence % 2 === page;
 }
 
 /** The open file. Updates may be asked for by several owners at once; they take effect one after the other. */
@@ -155,79 +162,79 @@ export class HardStateFile {
   readonly #fd: number;
   readonly #disk: StorageDisk;
   readonly #failStop: FailStop;
-  readonly #staysOfFirstRelease: boolean;
-  readonly #found: number;
+  readonly #keepsFirstFormat: boolean;
+  readonly #writesAtOpen: number;
   /** Starts before this one that do not count. */
   readonly uncountedStarts: number;
   #sequence: number;
-  #state: StoredState;
-  #counts: Counts;
+  #state: StoredHardState;
+  #counts: WriteCounts;
   #isRefused = false;
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     fd: number,
-    at: { readonly sequence: number; readonly state: StoredState; readonly writesFound: number },
-    parts: Parts,
+    at: { readonly sequence: number; readonly state: StoredHardState; readonly writesAtOpen: number },
+    options: HardStateOptions,
   ) {
     this.#fd = fd;
-    this.#disk = parts.disk;
-    this.#failStop = parts.failStop;
-    this.#staysOfFirstRelease = parts.keepsForm === true && at.state.refused === undefined;
+    this.#disk = options.disk;
+    this.#failStop = options.failStop;
+    this.#keepsFirstFormat = options.keepsFormat === true && at.state.refused === undefined;
     const [writes, starts] = at.state.refused ?? [0, 0];
-    this.#found = at.writesFound - writes;
+    this.#writesAtOpen = at.writesAtOpen - writes;
     this.uncountedStarts = starts;
     this.#sequence = at.sequence;
     this.#state = at.state;
-    this.#counts = { promises: this.#found, start: false };
+    this.#counts = { ackWrites: this.#writesAtOpen, start: false };
   }
 
   /** What is on disk, as of the last update that finished. */
-  get state(): StoredState {
+  get state(): StoredHardState {
     return this.#state;
   }
 
   get writes(): HardStateWrites {
-    return { now: this.#counts.promises, found: this.#found };
+    return { now: this.#counts.ackWrites, found: this.#writesAtOpen };
   }
 
   /**
    * Makes the changed fields durable, all at once. A change of the promise and the commit index alone is one write, any other two.
    * @throws {DepositoError} `storage-failed`
    */
-  update(change: Partial<StoredState>): Promise<void> {
-    return this.#inTurn(() => this.#apply(change, this.#counts));
+  update(change: Partial<StoredHardState>): Promise<void> {
+    return this.#serialize(() => this.#apply(change, this.#counts));
   }
 
   /** Likewise, before a vote or an acknowledgement that depends on it: this write counts. @throws {DepositoError} `storage-failed` */
-  promise(change: Partial<StoredState>): Promise<void> {
-    return this.#inTurn(() => this.#apply(change, { ...this.#counts, promises: this.#counts.promises + 1 }));
+  updateBeforeAck(change: Partial<StoredHardState>): Promise<void> {
+    return this.#serialize(() => this.#apply(change, { ...this.#counts, ackWrites: this.#counts.ackWrites + 1 }));
   }
 
   /** The group is about to hear of this start: it counts. @throws {DepositoError} `storage-failed` */
   countStart(): Promise<void> {
-    return this.#inTurn(() => this.#apply({}, { ...this.#counts, start: true }));
+    return this.#serialize(() => this.#apply({}, { ...this.#counts, start: true }));
   }
 
   /** Peers have refused this start: the next one finds everything as this one did. @throws {DepositoError} `storage-failed` */
-  refuse(): Promise<void> {
+  markStartRefused(): Promise<void> {
     this.#isRefused = true;
-    return this.#inTurn(() => this.#apply({}, this.#counts));
+    return this.#serialize(() => this.#apply({}, this.#counts));
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work);
+  #serialize(work: () => Promise<void>): Promise<void> {
+    const done = this.#queue.then(work);
     // The next update runs whatever became of this one; the failure is this caller's, and the fail-stop's memory.
-    this.#turn = done.catch(() => undefined);
+    this.#queue = done.catch(() => undefined);
     return done;
   }
 
   async close(): Promise<void> {
-    await this.#turn;
+    await this.#queue;
     this.#disk.close(this.#fd);
   }
 
-  async #apply(change: Partial<StoredState>, wanted: Counts): Promise<void> {
+  async #apply(change: Partial<StoredHardState>, wanted: WriteCounts): Promise<void> {
     const next = { ...this.#state, ...change };
     invariant(
       next.term > this.#state.term ||
@@ -235,7 +242,7 @@ export class HardStateFile {
           (this.#state.votedFor === undefined || this.#state.votedFor === next.votedFor)),
       () => `from vote ${this.#state.votedFor} in ${this.#state.term} to ${next.votedFor} in ${next.term}`,
     );
-    const counts = this.#isRefused ? { promises: this.#found, start: false } : wanted;
+    const counts = this.#isRefused ? { ackWrites: this.#writesAtOpen, start: false } : wanted;
     const fields = Object.keys(change);
     const isOneWrite = fields.length > 0 && fields.every((field) => field === "promised" || field === "commitIndex");
     await this.#write(next, counts);
@@ -244,10 +251,10 @@ export class HardStateFile {
     this.#counts = counts;
   }
 
-  async #write(state: StoredState, { promises, start }: Counts): Promise<void> {
+  async #write(state: StoredHardState, { ackWrites, start }: WriteCounts): Promise<void> {
     const sequence = this.#sequence + 1;
-    const refused: StoredState["refused"] = [sequence - promises, this.uncountedStarts + (start ? 0 : 1)];
-    const slot = encodeSlot(sequence, this.#staysOfFirstRelease ? state : { ...state, refused });
+    const refused: StoredHardState["refused"] = [sequence - ackWrites, this.uncountedStarts + (start ? 0 : 1)];
+    const slot = encodeSlot(sequence, this.#keepsFirstFormat ? state : { ...state, refused });
     await this.#failStop.guard("writing the hard-state file", async () => {
       await this.#disk.writeSynced(this.#fd, [slot], (sequence % 2) * pageBytes);
     });
@@ -256,7 +263,7 @@ export class HardStateFile {
 }
 
 /** Writes that count, and whether this start does. */
-interface Counts {
-  readonly promises: number;
+interface WriteCounts {
+  readonly ackWrites: number;
   readonly start: boolean;
 }

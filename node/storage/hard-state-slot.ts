@@ -11,10 +11,10 @@ import {
   type Term,
 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { parsed } from "../base/parsed.ts";
+import { idSchema } from "../base/parsed.ts";
 
 /** The last entry that may have been promised to others: its place, and the chain hash that ties it to all before. */
-export interface PromisedEnd {
+export interface AckedEntry {
   readonly index: LogIndex;
   /** 32 hexadecimal digits, see `entry-codec.ts`. */
   readonly chain: string;
@@ -42,7 +42,7 @@ const magic = 0x44_50_48_31; // "DPH1"
  *
  * Builds that do not know the last fields pass over them, open the file, and write zeros there. So their JSON stays as it is.
  */
-export function encodeSlot(sequence: number, state: StoredState): Buffer {
+export function encodeSlot(sequence: number, state: StoredHardState): Buffer {
   const slot = Buffer.alloc(slotBytes);
   const { commitIndex = 0, ...rest } = state;
   const { index, chain, term = 0 } = state.promised;
@@ -59,13 +59,15 @@ export function encodeSlot(sequence: number, state: StoredState): Buffer {
 }
 
 /** The slot's content, or undefined when it is damaged. */
-export function decodeSlot(slot: Uint8Array): { readonly sequence: number; readonly state: StoredState } | undefined {
+export function decodeSlot(
+  slot: Uint8Array,
+): { readonly sequence: number; readonly state: StoredHardState } | undefined {
   if (slot.byteLength !== slotBytes) return undefined;
   const bytes = Buffer.from(slot.buffer, slot.byteOffset, slot.byteLength);
   if (bytes.readUInt32BE(0) !== magic || bytes.readUInt32BE(4) !== crc32(bytes.subarray(8))) return undefined;
   const length = bytes.readUInt32BE(16);
   if (headerBytes + length > slotBytes) return undefined;
-  const { data } = storedState.safeParse(parseJson(bytes.toString("latin1", headerBytes, headerBytes + length)));
+  const { data } = storedHardState.safeParse(parseJson(bytes.toString("latin1", headerBytes, headerBytes + length)));
   if (data === undefined) return undefined;
   const term = Number(bytes.readBigUInt64BE(termAt));
   const promised = { ...data.promised, ...(term > 0 ? { term: parseTerm(term) } : {}) };
@@ -82,15 +84,15 @@ function parseJson(text: string): unknown {
   }
 }
 
-const whole = z.int().nonnegative();
-const storedState = z.strictObject({
-  nodeId: parsed(parseNodeId),
-  incarnation: parsed(parseIncarnation),
-  clusterId: parsed(parseClusterId).optional(),
-  boots: whole,
-  term: whole.transform(parseTerm),
-  votedFor: parsed(parseNodeId).optional(),
-  promised: z.strictObject({ index: whole.transform(logIndex), chain: z.string().regex(/^[0-9a-f]{32}$/) }),
+const nonNegativeInt = z.int().nonnegative();
+const storedHardState = z.strictObject({
+  nodeId: idSchema(parseNodeId),
+  incarnation: idSchema(parseIncarnation),
+  clusterId: idSchema(parseClusterId).optional(),
+  boots: nonNegativeInt,
+  term: nonNegativeInt.transform(parseTerm),
+  votedFor: idSchema(parseNodeId).optional(),
+  promised: z.strictObject({ index: nonNegativeInt.transform(logIndex), chain: z.string().regex(/^[0-9a-f]{32}$/) }),
   /**
    * What is not known of the promises. `claim`: a slot was damaged, so the promise in the other may be too low, and only the
    * consensus core can tell when all is well. `entries` is written by earlier builds, and says no more than the log does when
@@ -98,23 +100,23 @@ const storedState = z.strictObject({
    */
   lost: z.enum(["nothing", "entries", "claim"]),
   /** The `<n>` of `log-<n>` and `catalog-<n>`; 0 while there is none. */
-  logGeneration: whole,
-  catalogGeneration: whole,
+  logGeneration: nonNegativeInt,
+  catalogGeneration: nonNegativeInt,
   /** The catalog of this generation is damaged and must not be used. */
   catalogCondemned: z.boolean(),
   /** The backup that the catalog came from, until this node's replicas were compared with it. */
-  restored: parsed(parseBackupId).optional(),
+  restored: idSchema(parseBackupId).optional(),
   /**
    * How many writes of this file, and how many starts, do not count: writes that promise nothing to peers, and starts that reported
    * nothing or that peers refused.
    */
-  refused: z.tuple([whole, whole]).optional(),
+  refused: z.tuple([nonNegativeInt, nonNegativeInt]).optional(),
 });
 
 /** Everything in the hard-state file. */
-export type StoredState = Readonly<Omit<z.output<typeof storedState>, "promised">> & {
+export type StoredHardState = Readonly<Omit<z.output<typeof storedHardState>, "promised">> & {
   /** Stays as it is while the log ends before it, because the disk lost entries. */
-  readonly promised: PromisedEnd;
+  readonly promised: AckedEntry;
   /** Entries of the log up to here are committed; perhaps later ones, too. */
   readonly commitIndex?: LogIndex;
 };

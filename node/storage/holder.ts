@@ -1,6 +1,6 @@
 import type { BlobId, NodeId, Sha256, Staged } from "../base/ids.ts";
-import type { BlobFacts } from "../catalog/types.ts";
-import type { ChunkBuffers } from "./blobs/chunk-buffers.ts";
+import type { BlobInfo } from "../catalog/types.ts";
+import type { ReadBufferPool } from "./blobs/chunk-buffers.ts";
 import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
 
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
@@ -12,7 +12,7 @@ export interface BlobSink {
    * Resolves once the copy is durable there. `checksum`: of the bytes, by `BlockTable`, where the sink was opened for one.
    * @throws {DepositoError} `peer-unreachable`, `digest-mismatch`, `not-enough-space`.
    */
-  commit(facts: BlobFacts, checksum?: number): Promise<Staged>;
+  commit(info: BlobInfo, checksum?: number): Promise<Staged>;
   /** Gives up; nothing is kept there. May be called at any time, also twice. */
   abort(): Promise<void>;
 }
@@ -20,7 +20,7 @@ export interface BlobSink {
 /** A new blob that is to consist of blobs which a holder has. */
 export interface LinkRequest {
   readonly blobId: BlobId;
-  readonly parts: readonly BlobFacts[];
+  readonly parts: readonly BlobInfo[];
   /** Whether this holder computes the sha256 of the whole. */
   readonly hashes: boolean;
 }
@@ -66,18 +66,18 @@ export interface LocalHolder {
   read(
     blobId: BlobId,
     range: { readonly start: number; readonly end: number },
-    buffers?: ChunkBuffers,
+    buffers?: ReadBufferPool,
   ): Promise<AsyncIterable<Uint8Array>>;
   /**
    * Copies a blob from a peer, verified and synced; returns at once if it is here already and commands may still name
    * it. With this node as `from`, an existing blob gets a new number, so that commands may name it. `onBytes` reports
    * the progress of a large one.
    */
-  pull(from: NodeId, facts: BlobFacts, onBytes?: (bytes: number) => void): Promise<Staged>;
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged>;
   /**
    * Makes another blob with the bytes of one that is here, verified and synced.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`; nothing is kept then.
    */
-  copy(source: BlobId, facts: BlobFacts): Promise<Staged>;
+  copy(source: BlobId, info: BlobInfo): Promise<Staged>;
   discard(blobIds: readonly BlobId[]): Promise<void>;
 }

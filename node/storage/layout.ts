@@ -33,7 +33,7 @@ export function layoutOf(root: string) {
     newHardState: join(root, "hard-state.new"),
     blobs: join(root, "blobs"),
     stage: join(root, "blobs", "stage"),
-    formerStage: join(root, "stage"),
+    legacyStage: join(root, "stage"),
     segments: join(root, "segments"),
     segmentIndex: join(root, "segment-index"),
     staged: join(root, "staged"),
@@ -47,13 +47,13 @@ export function layoutOf(root: string) {
 }
 
 /** What a name directly below the data directory stands for; `foreign` when this program never makes such a name. */
-export type NameMeaning =
+export type NameKind =
   | { readonly type: "ignored" } // may lie in a blank directory too
   | { readonly type: "part" }
   | { readonly type: "generation"; readonly of: "log" | "catalog"; readonly generation: number }
   | { readonly type: "foreign" };
 
-const parts: readonly string[] = [
+const knownNames: readonly string[] = [
   "hard-state",
   "blobs",
   "stage",
@@ -68,9 +68,9 @@ const parts: readonly string[] = [
 const generationName = /^(log|catalog)-([1-9][0-9]{0,8})$/;
 
 /** Classifies one directory entry of the data directory. */
-export function meaningOf(name: string): NameMeaning {
+export function classifyName(name: string): NameKind {
   if (name === "lock" || name === "lost+found" || name === "hard-state.new") return { type: "ignored" };
-  if (parts.includes(name)) return { type: "part" };
+  if (knownNames.includes(name)) return { type: "part" };
   const match = generationName.exec(name);
   if (match === null) return { type: "foreign" };
   return { type: "generation", of: match[1] as "log" | "catalog", generation: Number(match[2]) };

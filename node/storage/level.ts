@@ -1,30 +1,30 @@
 import type { Write } from "../catalog/types.ts";
 import {
   type KeyRange,
-  type LevelHandle,
-  type LevelMemory,
-  type LevelReader,
-  type LevelSnapshot,
+  type LevelDbHandle,
+  type LevelDbMemory,
+  type LevelDbReader,
+  type LevelDbSnapshot,
   type Row,
   type StorageDisk,
 } from "./disk.ts";
-import { findingOf, unreadableAtStart } from "./disk-errors.ts";
+import { classifyDiskError, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { FailStop } from "./fail-stop.ts";
 
 /** How one LevelDB is opened. */
-export interface LevelOptions {
+export interface LevelDbOptions {
   readonly path: string;
-  readonly memory: LevelMemory;
+  readonly memory: LevelDbMemory;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   /** All open LevelDBs, which must be closed in the end. */
-  readonly openLevels: Set<LevelStore>;
+  readonly openDatabases: Set<LevelDbStore>;
 }
 
 /** Creates a LevelDB where there is none; durable when it resolves. @throws {DepositoError} `storage-failed` */
-export async function createLevel(options: LevelOptions): Promise<LevelStore> {
+export async function createLevelDb(options: LevelDbOptions): Promise<LevelDbStore> {
   const { path, memory, disk, failStop } = options;
-  return new LevelStore(await failStop.guard(`creating ${path}`, () => disk.createLevel(path, memory)), options);
+  return new LevelDbStore(await failStop.guard(`creating ${path}`, () => disk.createLevelDb(path, memory)), options);
 }
 
 /**
@@ -32,30 +32,30 @@ export async function createLevel(options: LevelOptions): Promise<LevelStore> {
  * @throws {LevelDamagedError}
  * @throws {DepositoError} `storage-failed` for everything else, such as a full disk, which says nothing about its content.
  */
-export async function openLevel(options: LevelOptions): Promise<LevelStore> {
+export async function openLevelDb(options: LevelDbOptions): Promise<LevelDbStore> {
   const { path, memory, disk, failStop } = options;
   failStop.check();
   try {
-    return new LevelStore(await disk.openLevel(path, memory), options);
+    return new LevelDbStore(await disk.openLevelDb(path, memory), options);
   } catch (error) {
-    if (findingOf(error, "reading") === "wrong-bytes") throw error;
-    throw failStop.fail(unreadableAtStart(path), error);
+    if (classifyDiskError(error, "reading") === "corrupt") throw error;
+    throw failStop.fail(unreadableAtStartMessage(path), error);
   }
 }
 
 /** An open LevelDB. Writes stop for good at the first failure of any write to the same disk. */
-export class LevelStore implements LevelReader {
+export class LevelDbStore implements LevelDbReader {
   readonly path: string;
-  readonly #handle: LevelHandle;
+  readonly #handle: LevelDbHandle;
   readonly #failStop: FailStop;
-  readonly #openLevels: Set<LevelStore>;
+  readonly #openDatabases: Set<LevelDbStore>;
 
-  constructor(handle: LevelHandle, options: LevelOptions) {
+  constructor(handle: LevelDbHandle, options: LevelDbOptions) {
     this.path = options.path;
     this.#handle = handle;
     this.#failStop = options.failStop;
-    this.#openLevels = options.openLevels;
-    this.#openLevels.add(this);
+    this.#openDatabases = options.openDatabases;
+    this.#openDatabases.add(this);
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -70,7 +70,7 @@ export class LevelStore implements LevelReader {
     return this.#handle.first(range, limit);
   }
 
-  snapshot(): LevelSnapshot {
+  snapshot(): LevelDbSnapshot {
     return this.#handle.snapshot();
   }
 
@@ -88,7 +88,7 @@ export class LevelStore implements LevelReader {
   }
 
   async close(): Promise<void> {
-    this.#openLevels.delete(this);
+    this.#openDatabases.delete(this);
     await this.#handle.close();
   }
 }

@@ -1,6 +1,6 @@
 import { DepositoError } from "../base/errors.ts";
-import { type DiskLock, LevelDamagedError, LevelLockedError, type StorageDisk } from "./disk.ts";
-import { unreadableAtStart } from "./disk-errors.ts";
+import { type DiskLock, LevelDbDamagedError, LevelDbLockedError, type StorageDisk } from "./disk.ts";
+import { unreadableAtStartMessage } from "./disk-errors.ts";
 import type { Layout } from "./layout.ts";
 
 /**
@@ -11,17 +11,17 @@ export async function lockDirectory(disk: StorageDisk, layout: Layout): Promise<
   try {
     return await disk.lock(layout.lock);
   } catch (error) {
-    throw refusal(layout, error);
+    throw lockError(layout, error);
   }
 }
 
-function refusal({ root, lock }: Layout, error: unknown): DepositoError {
-  if (error instanceof LevelLockedError) {
-    const what = `the data directory ${root} is in use by ${error.holder}: end that one first`;
-    return new DepositoError("data-directory-in-use", what, { cause: error });
+function lockError({ root, lock }: Layout, error: unknown): DepositoError {
+  if (error instanceof LevelDbLockedError) {
+    const message = `the data directory ${root} is in use by ${error.holder}: end that one first`;
+    return new DepositoError("data-directory-in-use", message, { cause: error });
   }
-  if (!(error instanceof LevelDamagedError)) {
-    return new DepositoError("storage-failed", `${unreadableAtStart(root)}: ${String(error)}`, { cause: error });
+  if (!(error instanceof LevelDbDamagedError)) {
+    return new DepositoError("storage-failed", `${unreadableAtStartMessage(root)}: ${String(error)}`, { cause: error });
   }
   return new DepositoError(
     "data-directory-foreign",

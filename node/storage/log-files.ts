@@ -1,8 +1,8 @@
 import { logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { LogPosition } from "../raft/types.ts";
-import { LevelClosedError, LevelDamagedError } from "./disk.ts";
-import { findingOf, unreadableAtStart } from "./disk-errors.ts";
+import { LevelDbClosedError, LevelDbDamagedError } from "./disk.ts";
+import { classifyDiskError, unreadableAtStartMessage } from "./disk-errors.ts";
 import {
   baseKey,
   type ChainedPosition,
@@ -13,15 +13,15 @@ import {
   entryKey,
 } from "./entry-codec.ts";
 import { EntrySizes } from "./entry-sizes.ts";
-import { type PromisedEnd } from "./hard-state-slot.ts";
-import { createLevel, type LevelStore, openLevel } from "./level.ts";
-import { logLevelOptions, type Place } from "./place.ts";
+import { type AckedEntry } from "./hard-state-slot.ts";
+import { createLevelDb, type LevelDbStore, openLevelDb } from "./level.ts";
+import { logDbOptions, type StorageContext } from "./place.ts";
 
 const groupBytes = 1 << 20;
 
 /** The content of a log: an unbroken chain of verified entries after `base`. */
 export interface LogContent {
-  readonly level: LevelStore;
+  readonly db: LevelDbStore;
   readonly base: ChainedPosition;
   readonly last: ChainedPosition;
   /** Where each term starts, from the first entry to the last. */
@@ -32,46 +32,54 @@ export interface LogContent {
 }
 
 /** Creates the LevelDB of a log generation: the base row, and nothing after it. */
-export async function createLog(place: Place, generation: number, base: ChainedPosition): Promise<LevelStore> {
-  const level = await createLevel(logLevelOptions(place, generation));
-  await level.write([{ key: baseKey, value: encodeBase(base) }], { sync: true });
-  return level;
+export async function createLog(
+  context: StorageContext,
+  generation: number,
+  base: ChainedPosition,
+): Promise<LevelDbStore> {
+  const db = await createLevelDb(logDbOptions(context, generation));
+  await db.write([{ key: baseKey, value: encodeBase(base) }], { sync: true });
+  return db;
 }
 
 /** Opens a log, reads all of it and compares it with the promise; a text says why it cannot be used at all. */
-export async function readLog(place: Place, generation: number, promised: PromisedEnd): Promise<LogContent | string> {
-  let level: LevelStore;
+export async function readLog(
+  context: StorageContext,
+  generation: number,
+  promised: AckedEntry,
+): Promise<LogContent | string> {
+  let db: LevelDbStore;
   try {
-    level = await openLevel(logLevelOptions(place, generation));
+    db = await openLevelDb(logDbOptions(context, generation));
   } catch (error) {
-    if (error instanceof LevelDamagedError) return error.message;
+    if (error instanceof LevelDbDamagedError) return error.message;
     throw error;
   }
-  const base = readBase(place, level);
+  const base = readBase(context, db);
   if (typeof base === "string") {
-    await level.close();
+    await db.close();
     return base;
   }
-  return { level, base, ...(await walk(place, level, base, promised)) };
+  return { db, base, ...(await verifyEntries(context, db, base, promised)) };
 }
 
-function readBase(place: Place, level: LevelStore): ChainedPosition | string {
+function readBase(context: StorageContext, db: LevelDbStore): ChainedPosition | string {
   try {
-    const row = level.get(baseKey);
+    const row = db.get(baseKey);
     return (row === undefined ? undefined : decodeBase(row)) ?? "the base row is gone or damaged";
   } catch (error) {
-    return damageOf(place, level, error);
+    return describeDamage(context, db, error);
   }
 }
 
-async function walk(place: Place, level: LevelStore, base: ChainedPosition, promised: PromisedEnd) {
+async function verifyEntries(context: StorageContext, db: LevelDbStore, base: ChainedPosition, promised: AckedEntry) {
   const termRuns: LogPosition[] = [];
   const sizes = new EntrySizes();
   let last = base;
-  const ended = (damage: string | undefined) => ({ last, termRuns, sizes, damage });
+  const result = (damage: string | undefined) => ({ last, termRuns, sizes, damage });
   let finding: string | undefined;
   try {
-    for await (const rows of level.rows(entriesAfter(base), groupBytes)) {
+    for await (const rows of db.rows(entriesAfter(base), groupBytes)) {
       for (const { key, value } of rows) {
         // Only at its end does the walk tell whether it has passed over what cannot be read now.
         if (finding !== undefined) break;
@@ -89,30 +97,30 @@ async function walk(place: Place, level: LevelStore, base: ChainedPosition, prom
       }
     }
   } catch (error) {
-    return ended(damageOf(place, level, error));
+    return result(describeDamage(context, db, error));
   }
-  if (finding !== undefined) return ended(finding);
-  return ended(
+  if (finding !== undefined) return result(finding);
+  return result(
     last.index < promised.index ? `the log ends at ${last.index}, before the promised ${promised.index}` : undefined,
   );
 }
 
 /** Copies the verified entries into a new generation; synced when it resolves. */
-export async function copyLog(place: Place, content: LogContent, generation: number): Promise<LevelStore> {
-  const level = await createLog(place, generation, content.base);
-  if (content.last.index === content.base.index) return level;
+export async function copyLog(context: StorageContext, content: LogContent, generation: number): Promise<LevelDbStore> {
+  const db = await createLog(context, generation, content.base);
+  if (content.last.index === content.base.index) return db;
   let copied: number = content.base.index;
   // The same range that was read before: with another one LevelDB could meet a damaged table before the end.
-  for await (const rows of content.level.rows(entriesAfter(content.base), groupBytes)) {
-    const good = rows.slice(0, content.last.index - copied);
-    await level.write(good, { sync: false });
-    copied += good.length;
+  for await (const rows of content.db.rows(entriesAfter(content.base), groupBytes)) {
+    const verified = rows.slice(0, content.last.index - copied);
+    await db.write(verified, { sync: false });
+    copied += verified.length;
     if (copied === content.last.index) break;
   }
   invariant(copied === content.last.index, () => `copied entries up to ${copied} of ${content.last.index}`);
-  await level.write([{ key: baseKey, value: encodeBase(content.base) }], { sync: true });
-  await level.sync();
-  return level;
+  await db.write([{ key: baseKey, value: encodeBase(content.base) }], { sync: true });
+  await db.sync();
+  return db;
 }
 
 /** The keys of all entries after `base`. */
@@ -124,8 +132,8 @@ export function entriesAfter(base: LogPosition) {
  * The damage as text. @throws {DepositoError} `storage-failed` for other errors: the start fails, and nothing is
  * replaced.
  */
-function damageOf({ failStop }: Place, { path }: LevelStore, error: unknown): string {
-  if (error instanceof LevelClosedError) throw error;
-  if (findingOf(error, "reading") !== "wrong-bytes") throw failStop.fail(unreadableAtStart(path), error);
+function describeDamage({ failStop }: StorageContext, { path }: LevelDbStore, error: unknown): string {
+  if (error instanceof LevelDbClosedError) throw error;
+  if (classifyDiskError(error, "reading") !== "corrupt") throw failStop.fail(unreadableAtStartMessage(path), error);
   return String(error);
 }

@@ -1,12 +1,12 @@
 import { type LogIndex, logIndex, type Term, term } from "../base/ids.ts";
-import { isAtLeast } from "../raft/log-position.ts";
+import { isUpToDateWith } from "../raft/log-position.ts";
 import type { LogPosition } from "../raft/types.ts";
-import { freshBase } from "./entry-codec.ts";
+import { newLogBase } from "./entry-codec.ts";
 import { EntrySizes } from "./entry-sizes.ts";
 import type { HardStateFile } from "./hard-state-file.ts";
 import { copyLog, createLog, type LogContent, readLog } from "./log-files.ts";
-import { LogStoreOnDisk, promisedAt, promisedBy } from "./log-store.ts";
-import type { Place } from "./place.ts";
+import { ackedPosition, LogStoreOnDisk, toAckedEntry } from "./log-store.ts";
+import type { StorageContext } from "./place.ts";
 
 /**
  * Opening the log: it is read in full and compared with the promise in the hard-state file.
@@ -20,82 +20,82 @@ import type { Place } from "./place.ts";
  * If the log then ends before the promise, the promise stays, and still binds the node: see `raft/lost-promises.ts`.
  * A damaged log is never repaired in place: LevelDB would have to read the damaged blocks to delete them.
  */
-interface Plan {
+interface RecoveryPlan {
   /** Whether the log reaches the promise. */
-  readonly hasPromised: boolean;
+  readonly hasAckedEntries: boolean;
   /** Undefined: the files can be used as they are. */
-  readonly replaceWith: "good part" | "nothing" | undefined;
+  readonly replaceWith: "valid-prefix" | "nothing" | undefined;
 }
 
 /** Opens the log; `applied` is where the catalog stands, undefined when there is no catalog. */
 export async function openLog(
-  place: Place,
+  context: StorageContext,
   hardState: HardStateFile,
   applied: LogPosition | undefined,
 ): Promise<LogStoreOnDisk> {
   const { promised: stored, lost, logGeneration, votedFor, term: currentTerm } = hardState.state;
-  const found = await readLog(place, logGeneration, stored);
+  const found = await readLog(context, logGeneration, stored);
   const finding = typeof found === "string" ? found : found.damage;
   if (finding !== undefined)
-    place.logger.error({ generation: logGeneration, promised: stored, finding }, "the log is damaged");
+    context.logger.error({ generation: logGeneration, promised: stored, finding }, "the log is damaged");
 
-  const plan = planFor(found, applied);
+  const plan = planRecovery(found, applied);
   const generation = plan.replaceWith === undefined ? logGeneration : logGeneration + 1;
-  const log = await carryOut(place, plan, found, { generation, applied });
-  const { level, base, last, termRuns, sizes } = log;
-  const before = promisedBy(hardState.state);
+  const log = await executePlan(context, plan, found, { generation, applied });
+  const { db, base, last, termRuns, sizes } = log;
+  const before = ackedPosition(hardState.state);
   // Entries after the promise were synced before a crash. They may be acknowledged from now on, so the promise must cover them.
-  const promised = plan.hasPromised || isAtLeast(last, before) ? last : before;
+  const promised = plan.hasAckedEntries || isUpToDateWith(last, before) ? last : before;
   // Every vote was in both slots before it was sent; only the term of an entry can be newer than a surviving slot.
   const vote = last.term > currentTerm ? { term: last.term, votedFor: undefined } : { term: currentTerm, votedFor };
   // The commit index holds only for the entries that the promise's chain hash covers; without it, these may be others.
   const commitIndex = logIndex(
-    plan.hasPromised ? Math.min(hardState.state.commitIndex ?? 0, stored.index, last.index) : 0,
+    plan.hasAckedEntries ? Math.min(hardState.state.commitIndex ?? 0, stored.index, last.index) : 0,
   );
   await hardState.update({
     ...vote,
     commitIndex,
     logGeneration: generation,
     lost: lost === "claim" ? "claim" : "nothing",
-    promised: promised === last ? promisedAt(last) : { ...stored, term: promised.term },
+    promised: promised === last ? toAckedEntry(last) : { ...stored, term: promised.term },
   });
   if (plan.replaceWith !== undefined) {
-    if (typeof found !== "string") await found.level.close();
-    await place.disk.removeTree(place.layout.log(logGeneration));
+    if (typeof found !== "string") await found.db.close();
+    await context.disk.removeTree(context.layout.log(logGeneration));
   }
-  return new LogStoreOnDisk(place, hardState, level, {
+  return new LogStoreOnDisk(context, hardState, db, {
     hardState: vote,
     base,
     last,
     termRuns,
     sizes,
     commitIndex,
-    promised: lost === "claim" ? { term: vote.term, index: beyondAll } : promised,
+    promised: lost === "claim" ? { term: vote.term, index: maxIndex } : promised,
   });
 }
 
 /** Where an index may be any. */
-const beyondAll = logIndex(Number.MAX_SAFE_INTEGER);
+const maxIndex = logIndex(Number.MAX_SAFE_INTEGER);
 
-function planFor(found: LogContent | string, applied: LogPosition | undefined): Plan {
-  if (typeof found === "string") return { hasPromised: false, replaceWith: "nothing" };
-  const hasPromised = found.damage === undefined;
+function planRecovery(found: LogContent | string, applied: LogPosition | undefined): RecoveryPlan {
+  if (typeof found === "string") return { hasAckedEntries: false, replaceWith: "nothing" };
+  const hasAckedEntries = found.damage === undefined;
   if (applied !== undefined && applied.index >= found.base.index && termAt(found, applied.index) !== applied.term) {
-    return { hasPromised, replaceWith: "nothing" };
+    return { hasAckedEntries, replaceWith: "nothing" };
   }
-  return { hasPromised, replaceWith: hasPromised ? undefined : "good part" };
+  return { hasAckedEntries, replaceWith: hasAckedEntries ? undefined : "valid-prefix" };
 }
 
-async function carryOut(
-  place: Place,
-  plan: Plan,
+async function executePlan(
+  context: StorageContext,
+  plan: RecoveryPlan,
   found: LogContent | string,
   to: { readonly generation: number; readonly applied: LogPosition | undefined },
-): Promise<Pick<LogContent, "level" | "base" | "last" | "termRuns" | "sizes">> {
+): Promise<Pick<LogContent, "db" | "base" | "last" | "termRuns" | "sizes">> {
   if (typeof found === "string" || plan.replaceWith === "nothing") {
-    const base = freshBase(to.applied ?? { index: logIndex(0), term: term(0) });
+    const base = newLogBase(to.applied ?? { index: logIndex(0), term: term(0) });
     return {
-      level: await createLog(place, to.generation, base),
+      db: await createLog(context, to.generation, base),
       base,
       last: base,
       termRuns: [],
@@ -103,7 +103,7 @@ async function carryOut(
     };
   }
   if (plan.replaceWith === undefined) return found;
-  return { ...found, level: await copyLog(place, found, to.generation) };
+  return { ...found, db: await copyLog(context, found, to.generation) };
 }
 
 /** The term at `index`; undefined when the log ends before it. */

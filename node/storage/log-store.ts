@@ -3,29 +3,29 @@ import type { LogIndex } from "../base/ids.ts";
 import { logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Write } from "../catalog/types.ts";
-import { isAtLeast } from "../raft/log-position.ts";
+import { isUpToDateWith } from "../raft/log-position.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
-import { LevelClosedError } from "./disk.ts";
+import { LevelDbClosedError } from "./disk.ts";
 import {
   baseKey,
   type ChainedPosition,
-  decodeAlone,
   decodeEntry,
+  decodeUnchained,
   encodeBase,
   encodeEntry,
   entryKey,
-  freshBase,
+  newLogBase,
 } from "./entry-codec.ts";
 import { EntrySizes } from "./entry-sizes.ts";
 import type { HardStateFile } from "./hard-state-file.ts";
-import type { PromisedEnd, StoredState } from "./hard-state-slot.ts";
-import type { LevelStore } from "./level.ts";
+import type { AckedEntry, StoredHardState } from "./hard-state-slot.ts";
+import type { LevelDbStore } from "./level.ts";
 import { createLog } from "./log-files.ts";
-import type { Place } from "./place.ts";
+import type { StorageContext } from "./place.ts";
 import type { LogSize, LogStore } from "./types.ts";
 
 const entriesPerTrim = 4096;
-const damaged = "the log is damaged on disk; restart this node to have it refilled";
+const damagedMessage = "the log is damaged on disk; restart this node to have it refilled";
 
 /** The log as `log-recovery.ts` found it. */
 export interface RecoveredLog {
@@ -49,18 +49,18 @@ export interface RecoveredLog {
  */
 export class LogStoreOnDisk implements LogStore {
   readonly recovered: LogStore["recovered"];
-  readonly #place: Place;
+  readonly #context: StorageContext;
   readonly #hardState: HardStateFile;
-  #level: LevelStore;
+  #db: LevelDbStore;
   #base: ChainedPosition;
   #last: ChainedPosition;
   #sizes: EntrySizes;
   #rewriting: Promise<void> | undefined;
 
-  constructor(place: Place, hardState: HardStateFile, level: LevelStore, found: RecoveredLog) {
-    this.#place = place;
+  constructor(context: StorageContext, hardState: HardStateFile, db: LevelDbStore, found: RecoveredLog) {
+    this.#context = context;
     this.#hardState = hardState;
-    this.#level = level;
+    this.#db = db;
     this.#base = found.base;
     this.#last = found.last;
     this.#sizes = found.sizes;
@@ -70,7 +70,7 @@ export class LogStoreOnDisk implements LogStore {
       lastIndex: found.last.index,
       termRuns: found.termRuns,
       commitIndex: found.commitIndex,
-      lostPromises: !isAtLeast(found.last, found.promised),
+      lostAcks: !isUpToDateWith(found.last, found.promised),
       promised: found.promised,
     };
   }
@@ -85,12 +85,12 @@ export class LogStoreOnDisk implements LogStore {
   }
 
   async persist(change: Parameters<LogStore["persist"]>[0]) {
-    this.#place.failStop.check();
+    this.#context.failStop.check();
     const first = change.append[0];
     const vote = change.hardState && { term: change.hardState.term, votedFor: change.hardState.votedFor };
     if (first === undefined) {
       const { commitIndex = this.#commitIndex } = change;
-      if (vote !== undefined) await this.#hardState.promise({ ...vote, commitIndex });
+      if (vote !== undefined) await this.#hardState.updateBeforeAck({ ...vote, commitIndex });
       else if (commitIndex !== this.#commitIndex) await this.#hardState.update({ commitIndex });
       return;
     }
@@ -101,13 +101,13 @@ export class LogStoreOnDisk implements LogStore {
     invariant(first.index > this.#commitIndex, () => `${first.index} replaced, commit ${this.#commitIndex}`);
     const before = this.#positionAt(logIndex(first.index - 1));
     const { writes, sizes, last } = this.#batchFor(change.append, before);
-    const lowered = first.index <= this.#last.index && this.#hasPromised;
-    if (vote !== undefined || lowered) {
-      await this.#hardState.promise({ ...vote, ...(lowered ? { promised: promisedAt(before) } : {}) });
+    const lowersAcked = first.index <= this.#last.index && this.#hasAckedEntries;
+    if (vote !== undefined || lowersAcked) {
+      await this.#hardState.updateBeforeAck({ ...vote, ...(lowersAcked ? { promised: toAckedEntry(before) } : {}) });
     }
     const { term } = this.#hardState.state;
     invariant(last.term <= term, () => `entry ${last.index} of term ${last.term} in term ${term}`);
-    const writing = this.#level.write(writes, { sync: true });
+    const writing = this.#db.write(writes, { sync: true });
     // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
     if (first.index <= this.#last.index) this.#rewriting = writing.catch(() => undefined);
     await writing;
@@ -115,31 +115,31 @@ export class LogStoreOnDisk implements LogStore {
     for (const sizeBytes of sizes) this.#sizes.push(sizeBytes);
     this.#last = last;
     this.#rewriting = undefined;
-    await this.#raisePromise(change.commitIndex);
+    await this.#advanceAcked(change.commitIndex);
   }
 
   async read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
-    this.#place.failStop.check();
+    this.#context.failStop.check();
     while (this.#rewriting !== undefined) {
       await this.#rewriting;
       // After a failed rewrite nothing may be read.
-      this.#place.failStop.check();
+      this.#context.failStop.check();
     }
     const base = this.#base;
     const last = this.#last;
     if (from <= base.index || from > last.index) return [];
     try {
       // From the entry before, so that the chain hash of the first one is verified too.
-      return await readChain(this.#level, { base, last, from, maxBytes });
+      return await readChain(this.#db, { base, last, from, maxBytes });
     } catch (error) {
-      if (error instanceof LevelClosedError)
+      if (error instanceof LevelDbClosedError)
         throw new DepositoError("storage-failed", "the log is closed", { cause: error });
-      throw this.#place.failStop.fail(damaged, error);
+      throw this.#context.failStop.fail(damagedMessage, error);
     }
   }
 
   async trim(through: LogPosition): Promise<void> {
-    this.#place.failStop.check();
+    this.#context.failStop.check();
     const { term } = this.#positionAt(through.index);
     invariant(term === through.term, () => `trim at ${through.index} of ${through.term}, here of ${term}`);
     while (this.#base.index < through.index) {
@@ -153,50 +153,51 @@ export class LogStoreOnDisk implements LogStore {
       // Before the batch, so that a read that starts now does not look for removed entries.
       this.#sizes.dropFirst(base.index - this.#base.index);
       this.#base = base;
-      await this.#level.write(writes, { sync: false });
+      await this.#db.write(writes, { sync: false });
     }
   }
 
   async reset(position: LogPosition): Promise<void> {
-    this.#place.failStop.check();
+    this.#context.failStop.check();
     const { logGeneration } = this.#hardState.state;
-    const base = freshBase(position);
+    const base = newLogBase(position);
     // A new generation, so that one write of the hard state replaces the old log with its promise.
-    const level = await createLog(this.#place, logGeneration + 1, base);
-    await this.#hardState.promise({
+    const db = await createLog(this.#context, logGeneration + 1, base);
+    await this.#hardState.updateBeforeAck({
       logGeneration: logGeneration + 1,
       commitIndex: base.index,
-      ...(this.#hasPromised || isAtLeast(base, promisedBy(this.#hardState.state))
-        ? { promised: promisedAt(base) }
+      ...(this.#hasAckedEntries || isUpToDateWith(base, ackedPosition(this.#hardState.state))
+        ? { promised: toAckedEntry(base) }
         : {}),
     });
-    const former = this.#level;
-    this.#level = level;
+    const previous = this.#db;
+    this.#db = db;
     this.#base = base;
     this.#last = base;
     this.#sizes = new EntrySizes();
-    await former.close();
-    await this.#place.disk.removeTree(this.#place.layout.log(logGeneration));
+    await previous.close();
+    await this.#context.disk.removeTree(this.#context.layout.log(logGeneration));
   }
 
-  async promisesRefilled(): Promise<void> {
-    this.#place.failStop.check();
-    if (this.#hardState.state.lost === "nothing" && this.#hasPromised) return;
-    await this.#hardState.update({ lost: "nothing", promised: promisedAt(this.#last) });
+  async markAcksRestored(): Promise<void> {
+    this.#context.failStop.check();
+    if (this.#hardState.state.lost === "nothing" && this.#hasAckedEntries) return;
+    await this.#hardState.update({ lost: "nothing", promised: toAckedEntry(this.#last) });
   }
 
   async close(): Promise<void> {
-    await this.#level.close();
+    await this.#db.close();
   }
 
   /** Whether the log reaches its promise; false after the disk has lost entries. */
-  get #hasPromised(): boolean {
-    return isAtLeast(this.#last, promisedBy(this.#hardState.state));
+  get #hasAckedEntries(): boolean {
+    return isUpToDateWith(this.#last, ackedPosition(this.#hardState.state));
   }
 
   /** After a loss the promise stays until the log reaches it again: see `raft/lost-promises.ts`. */
-  async #raisePromise(commitIndex = this.#commitIndex): Promise<void> {
-    if (this.#hasPromised) await this.#hardState.promise({ promised: promisedAt(this.#last), commitIndex });
+  async #advanceAcked(commitIndex = this.#commitIndex): Promise<void> {
+    if (this.#hasAckedEntries)
+      await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
   }
 
   get #commitIndex(): LogIndex {
@@ -227,32 +228,32 @@ export class LogStoreOnDisk implements LogStore {
       () => `no entry ${index} in a log of ${this.#base.index + 1} to ${this.#last.index}`,
     );
     try {
-      const read = decodeAlone(this.#level.get(entryKey(index)) ?? new Uint8Array(), index);
+      const read = decodeUnchained(this.#db.get(entryKey(index)) ?? new Uint8Array(), index);
       if ("damage" in read) throw new Error(read.damage);
       return read.at;
     } catch (error) {
-      throw this.#place.failStop.fail(damaged, error);
+      throw this.#context.failStop.fail(damagedMessage, error);
     }
   }
 }
 
 async function readChain(
-  level: LevelStore,
-  what: {
+  db: LevelDbStore,
+  request: {
     readonly base: ChainedPosition;
     readonly last: ChainedPosition;
     readonly from: LogIndex;
     readonly maxBytes: number;
   },
 ): Promise<readonly Entry[]> {
-  const { base, last, from, maxBytes } = what;
+  const { base, last, from, maxBytes } = request;
   const entries: Entry[] = [];
   let at: ChainedPosition | undefined = from - 1 === base.index ? base : undefined;
   let bytes = 0;
   const range = { from: entryKey(at === undefined ? from - 1 : from), before: entryKey(last.index + 1) };
-  for await (const rows of level.rows(range, Math.min(maxBytes, 1 << 20))) {
+  for await (const rows of db.rows(range, Math.min(maxBytes, 1 << 20))) {
     for (const { value } of rows) {
-      const read = at === undefined ? decodeAlone(value, logIndex(from - 1)) : decodeEntry(value, at);
+      const read = at === undefined ? decodeUnchained(value, logIndex(from - 1)) : decodeEntry(value, at);
       if ("damage" in read) throw new Error(read.damage);
       at = read.at;
       if (read.entry.index < from) continue;
@@ -266,10 +267,10 @@ async function readChain(
 }
 
 /** The promise as a position; where its term was not kept, one that is no earlier. */
-export function promisedBy({ promised, term }: Pick<StoredState, "promised" | "term">): LogPosition {
+export function ackedPosition({ promised, term }: Pick<StoredHardState, "promised" | "term">): LogPosition {
   return { index: promised.index, term: promised.term ?? term };
 }
 
-export function promisedAt({ index, term, chain }: ChainedPosition): PromisedEnd {
+export function toAckedEntry({ index, term, chain }: ChainedPosition): AckedEntry {
   return { index, term, chain };
 }

@@ -2,7 +2,7 @@ import type { Logger } from "../base/logger.ts";
 import type { StorageDisk } from "./disk.ts";
 import type { FailStop } from "./fail-stop.ts";
 import type { Layout } from "./layout.ts";
-import type { LevelOptions, LevelStore } from "./level.ts";
+import type { LevelDbOptions, LevelDbStore } from "./level.ts";
 
 /** Memory given to LevelDB; a write buffer also bounds what is read back on a start, and may be held twice. */
 export interface StorageTuning {
@@ -23,30 +23,30 @@ export const defaultTuning: StorageTuning = {
 };
 
 /** What the stores of one data directory share. */
-export interface Place {
+export interface StorageContext {
   readonly layout: Layout;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly logger: Logger;
   readonly tuning: StorageTuning;
   /** Every LevelDB that is open, the lock's excepted. */
-  readonly openLevels: Set<LevelStore>;
+  readonly openDatabases: Set<LevelDbStore>;
 }
 
 /** How the log of one generation is opened. */
-export function logLevelOptions(place: Place, generation: number): LevelOptions {
-  const { logWriteBufferBytes: writeBufferBytes, logCacheBytes: cacheBytes } = place.tuning;
-  return { ...place, path: place.layout.log(generation), memory: { writeBufferBytes, cacheBytes } };
+export function logDbOptions(context: StorageContext, generation: number): LevelDbOptions {
+  const { logWriteBufferBytes: writeBufferBytes, logCacheBytes: cacheBytes } = context.tuning;
+  return { ...context, path: context.layout.log(generation), memory: { writeBufferBytes, cacheBytes } };
 }
 
 /** How the catalog of one generation is opened. */
-export function catalogLevelOptions(place: Place, generation: number): LevelOptions {
-  const { catalogWriteBufferBytes: writeBufferBytes, catalogCacheBytes: cacheBytes } = place.tuning;
-  return { ...place, path: place.layout.catalog(generation), memory: { writeBufferBytes, cacheBytes } };
+export function catalogDbOptions(context: StorageContext, generation: number): LevelDbOptions {
+  const { catalogWriteBufferBytes: writeBufferBytes, catalogCacheBytes: cacheBytes } = context.tuning;
+  return { ...context, path: context.layout.catalog(generation), memory: { writeBufferBytes, cacheBytes } };
 }
 
 /** How an installation writes it, which reads little. */
-export function installLevelOptions(place: Place, generation: number): LevelOptions {
-  const { installWriteBufferBytes: writeBufferBytes } = place.tuning;
-  return { ...catalogLevelOptions(place, generation), memory: { writeBufferBytes, cacheBytes: 1 << 20 } };
+export function installDbOptions(context: StorageContext, generation: number): LevelDbOptions {
+  const { installWriteBufferBytes: writeBufferBytes } = context.tuning;
+  return { ...catalogDbOptions(context, generation), memory: { writeBufferBytes, cacheBytes: 1 << 20 } };
 }

@@ -2,15 +2,15 @@ import { DepositoError, hasCode } from "../base/errors.ts";
 import { type BackupId, type Incarnation, logIndex, term } from "../base/ids.ts";
 import type { Write } from "../catalog/types.ts";
 import { installGeneration } from "./catalog-installer.ts";
-import { type DataDirectoryOptions, otherNodesError, placeOf } from "./data-directory.ts";
-import { namesIn } from "./directories.ts";
-import { freshBase } from "./entry-codec.ts";
+import { createStorageContext, type DataDirectoryOptions, wrongNodeError } from "./data-directory.ts";
+import { listDirectory } from "./directories.ts";
+import { newLogBase } from "./entry-codec.ts";
 import { createHardState, loadHardState } from "./hard-state-file.ts";
-import type { StoredState } from "./hard-state-slot.ts";
-import { meaningOf } from "./layout.ts";
+import type { StoredHardState } from "./hard-state-slot.ts";
+import { classifyName } from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { removeStrayGenerations } from "./opened-stores.ts";
-import type { Place } from "./place.ts";
+import type { StorageContext } from "./place.ts";
 
 export interface RestoreOptions extends DataDirectoryOptions {
   /** Of the new incarnation that begins here. */
@@ -30,31 +30,31 @@ export interface RestoreOptions extends DataDirectoryOptions {
  *   holds metadata and `replace` is not given; `storage-failed`; what `fill` rejects with.
  */
 export async function restoreDirectory(options: RestoreOptions): Promise<void> {
-  const place = placeOf(options);
+  const context = createStorageContext(options);
   await refuseForeignFiles(options);
-  const lock = await lockDirectory(options.disk, place.layout);
+  const lock = await lockDirectory(options.disk, context.layout);
   try {
     const generation = (await newestGeneration(options)) + 1;
-    const former = await stateOf(place);
-    refuseToReplace(former, options, generation > 1);
-    await fillCatalog(place, generation, options);
+    const previous = await readHardState(context);
+    refuseToReplace(previous, options, generation > 1);
+    await fillCatalog(context, generation, options);
     // Blobs are staged with greater numbers from boot to boot, and those that stay would be out of reach of the garbage collection.
-    const state = { ...restoredState(options, generation), boots: former?.boots ?? 0 };
-    const hardState = await createHardState(place.layout, state, place);
+    const state = { ...restoredState(options, generation), boots: previous?.boots ?? 0 };
+    const hardState = await createHardState(context.layout, state, context);
     try {
-      await removeStrayGenerations(place, hardState);
+      await removeStrayGenerations(context, hardState);
     } finally {
       await hardState.close();
     }
   } finally {
-    for (const level of place.openLevels) await level.close();
+    for (const db of context.openDatabases) await db.close();
     await lock.release();
     await options.onReleased?.();
   }
 }
 
 async function refuseForeignFiles({ disk, path }: RestoreOptions): Promise<void> {
-  const foreign = (await namesIn(disk, path)).filter((name) => meaningOf(name).type === "foreign");
+  const foreign = (await listDirectory(disk, path)).filter((name) => classifyName(name).type === "foreign");
   if (foreign.length === 0) return;
   throw new DepositoError(
     "data-directory-foreign",
@@ -63,17 +63,17 @@ async function refuseForeignFiles({ disk, path }: RestoreOptions): Promise<void>
 }
 
 async function newestGeneration({ disk, path }: RestoreOptions): Promise<number> {
-  const meanings = (await namesIn(disk, path)).map(meaningOf);
-  return Math.max(0, ...meanings.map((each) => (each.type === "generation" ? each.generation : 0)));
+  const kinds = (await listDirectory(disk, path)).map(classifyName);
+  return Math.max(0, ...kinds.map((kind) => (kind.type === "generation" ? kind.generation : 0)));
 }
 
 /** Metadata is only replaced on request, and never another node's. */
 function refuseToReplace(
-  state: StoredState | undefined,
+  state: StoredHardState | undefined,
   { nodeId, path, replace }: RestoreOptions,
   hasGenerations: boolean,
 ): void {
-  if (state !== undefined && state.nodeId !== nodeId) throw otherNodesError(path, state.nodeId, nodeId);
+  if (state !== undefined && state.nodeId !== nodeId) throw wrongNodeError(path, state.nodeId, nodeId);
   const isInUse = state === undefined ? hasGenerations : state.clusterId !== undefined;
   if (!isInUse || replace) return;
   throw new DepositoError(
@@ -84,9 +84,9 @@ function refuseToReplace(
 }
 
 /** What the hard-state file says; undefined when there is none that can be read. */
-async function stateOf(place: Place): Promise<StoredState | undefined> {
+async function readHardState(context: StorageContext): Promise<StoredHardState | undefined> {
   try {
-    const loaded = await loadHardState(place.layout, place);
+    const loaded = await loadHardState(context.layout, context);
     await loaded?.file.close();
     return loaded?.file.state;
   } catch (error) {
@@ -95,9 +95,13 @@ async function stateOf(place: Place): Promise<StoredState | undefined> {
   }
 }
 
-async function fillCatalog(place: Place, generation: number, { fill, appliedOf }: RestoreOptions): Promise<void> {
-  const installer = await installGeneration(place, generation, {
-    appliedOf,
+async function fillCatalog(
+  context: StorageContext,
+  generation: number,
+  { fill, readApplied }: RestoreOptions,
+): Promise<void> {
+  const installer = await installGeneration(context, generation, {
+    readApplied,
     switchTo: (_, catalog) => catalog.close(),
   });
   try {
@@ -106,7 +110,7 @@ async function fillCatalog(place: Place, generation: number, { fill, appliedOf }
   } catch (error) {
     await installer.cancel();
     // What failed while it was being completed is not cancelled any more.
-    await place.disk.removeTree(place.layout.catalog(generation));
+    await context.disk.removeTree(context.layout.catalog(generation));
     throw error;
   }
 }
@@ -114,8 +118,8 @@ async function fillCatalog(place: Place, generation: number, { fill, appliedOf }
 function restoredState(
   { nodeId, incarnation, restored }: RestoreOptions,
   catalogGeneration: number,
-): Omit<StoredState, "boots"> {
-  const { index, chain } = freshBase({ index: logIndex(0), term: term(0) });
+): Omit<StoredHardState, "boots"> {
+  const { index, chain } = newLogBase({ index: logIndex(0), term: term(0) });
   return {
     nodeId,
     incarnation,

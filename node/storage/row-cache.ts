@@ -1,5 +1,5 @@
 /** Rows in each of the two halves. */
-const halfRows = 16_384;
+const rowsPerGeneration = 16_384;
 /** Larger values are read from LevelDB each time. */
 const maxValueBytes = 4096;
 
@@ -16,13 +16,13 @@ export class RowCache {
     const young = this.#young.get(key);
     if (young !== undefined) return young;
     const old = this.#old.get(key);
-    if (old !== undefined) this.keep(key, old);
+    if (old !== undefined) this.set(key, old);
     return old;
   }
 
-  keep(key: string, value: Uint8Array): void {
+  set(key: string, value: Uint8Array): void {
     if (value.byteLength > maxValueBytes) return;
-    if (this.#young.size >= halfRows) {
+    if (this.#young.size >= rowsPerGeneration) {
       this.#old = this.#young;
       this.#young = new Map();
     }
@@ -30,9 +30,9 @@ export class RowCache {
   }
 
   /** Notes a row's new value, undefined for a removed one, if the row is in the cache. */
-  written(key: string, value: Uint8Array | undefined): void {
-    const isKept = this.#young.has(key) || this.#old.has(key);
-    if (!isKept) return;
+  update(key: string, value: Uint8Array | undefined): void {
+    const isCached = this.#young.has(key) || this.#old.has(key);
+    if (!isCached) return;
     this.#old.delete(key);
     if (value === undefined || value.byteLength > maxValueBytes) {
       this.#young.delete(key);
@@ -42,6 +42,6 @@ export class RowCache {
     const copy = Buffer.allocUnsafeSlow(value.byteLength);
     copy.set(value);
     // In place, because removing and adding keys that change all the time makes the map slower.
-    this.keep(key, copy);
+    this.set(key, copy);
   }
 }

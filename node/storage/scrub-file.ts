@@ -2,10 +2,10 @@ import { crc32 } from "node:zlib";
 import { z } from "zod";
 import { type BlobId, parseBlobId } from "../base/ids.ts";
 import type { Logger } from "../base/logger.ts";
-import { parsed } from "../base/parsed.ts";
+import { idSchema } from "../base/parsed.ts";
 import type { StorageDisk } from "./disk.ts";
 import { layoutOf } from "./layout.ts";
-import type { ScrubRecord } from "./types.ts";
+import type { ScrubProgressStore } from "./types.ts";
 
 const maxBytes = 4096;
 
@@ -16,7 +16,7 @@ export interface ScrubFileOptions {
 }
 
 /** What goes over all blobs of this node, again and again, and goes on where the former process was. */
-export interface OwnProgress extends ScrubRecord {
+export interface ScanProgressStore extends ScrubProgressStore {
   /** Up to here the disk was last compared with the catalog; saved together with the scrub's progress. */
   comparedUpTo?: BlobId | undefined;
 }
@@ -25,15 +25,15 @@ export interface OwnProgress extends ScrubRecord {
  * Keeps the progress of the scrub across restarts: a CRC in 8 hexadecimal digits, a space, JSON. If the file is missing
  * or damaged the round begins anew, and a failed write has no consequences.
  */
-export async function openScrubFile(options: ScrubFileOptions): Promise<OwnProgress> {
+export async function openScrubProgressFile(options: ScrubFileOptions): Promise<ScanProgressStore> {
   const { dataDir, disk, logger } = options;
   const { scrub, newScrub } = layoutOf(dataDir);
   const last = await read(options);
-  const own: OwnProgress = {
-    found: last?.found,
+  const store: ScanProgressStore = {
+    saved: last?.found,
     comparedUpTo: last?.comparedUpTo,
     async save(progress) {
-      const json = Buffer.from(JSON.stringify({ ...progress, comparedUpTo: own.comparedUpTo }));
+      const json = Buffer.from(JSON.stringify({ ...progress, comparedUpTo: store.comparedUpTo }));
       try {
         await disk.unlink(newScrub);
         const fd = await disk.create(newScrub);
@@ -49,7 +49,7 @@ export async function openScrubFile(options: ScrubFileOptions): Promise<OwnProgr
       }
     },
   };
-  return own;
+  return store;
 }
 
 async function read({ dataDir, disk, logger }: ScrubFileOptions): Promise<z.output<typeof schema> | undefined> {
@@ -80,9 +80,9 @@ const wallMs = z.number().int().min(0);
 const schema = z
   .object({
     roundStartedAt: wallMs,
-    cursor: parsed(parseBlobId).optional(),
+    cursor: idSchema(parseBlobId).optional(),
     previousRoundStartedAt: wallMs.optional(),
-    comparedUpTo: parsed(parseBlobId).optional(),
+    comparedUpTo: idSchema(parseBlobId).optional(),
   })
   .transform(({ roundStartedAt, cursor, previousRoundStartedAt, comparedUpTo }) => ({
     found: { roundStartedAt, cursor, previousRoundStartedAt },

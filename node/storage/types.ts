@@ -1,7 +1,7 @@
 import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Sha256, Staged, Term } from "../base/ids.ts";
-import type { BlobFacts, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/types.ts";
+import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
-import type { ChunkBuffers } from "./blobs/chunk-buffers.ts";
+import type { ReadBufferPool } from "./blobs/chunk-buffers.ts";
 import type { HardStateWrites } from "./hard-state-file.ts";
 
 /** Which node this data directory belongs to. `clusterId` is undefined until the group is founded or joined. */
@@ -33,12 +33,12 @@ export interface DataDirectory {
   /** The backup that the catalog came from, until this node's replicas were compared with it. */
   readonly restored: BackupId | undefined;
   claim(incarnation: Incarnation): Promise<NodeIdentity>;
-  found(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void>;
+  bootstrap(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void>;
   /**
    * Like `found`, on the catalog of a backup: `change` makes it the first one of the new group, whose log goes on after it.
    * @throws {DepositoError} `backup-damaged` when it cannot be read any more.
    */
-  foundRestored(founding: Founding, change: (catalog: CatalogView) => readonly Write[]): Promise<void>;
+  bootstrapFromBackup(founding: Founding, change: (catalog: CatalogView) => readonly Write[]): Promise<void>;
   join(clusterId: ClusterId): Promise<void>;
   open(): Promise<OpenedStores>;
   /** Counts this start durably, before the group learns its number. */
@@ -47,9 +47,9 @@ export interface DataDirectory {
    * Does not count this start, because peers have shown that the directory is an older copy: the next start must find
    * the same.
    */
-  refuse(): Promise<void>;
+  markStartRefused(): Promise<void>;
   /** Notes that the replicas on this disk were compared with the catalog of the backup. */
-  replicasCompared(): Promise<void>;
+  markReplicasCompared(): Promise<void>;
   /** Closes every store and releases the lock. */
   close(): Promise<void>;
 }
@@ -65,15 +65,15 @@ export interface OpenedStores {
    */
   installCatalog(options?: { readonly isCopy?: boolean; readonly isRewrite?: boolean }): Promise<CatalogInstaller>;
   /** Marks the current catalog as damaged, durably: the next `open` gives none. */
-  condemnCatalog(): Promise<void>;
+  markCatalogDamaged(): Promise<void>;
   /** Leaves the directory without a catalog, durably: the next `open` removes the present one. The log stays, and what was promised. */
-  giveUpCatalog(): Promise<void>;
+  discardCatalog(): Promise<void>;
   /** As it is now. Rejects with the system's error. */
-  room(): Promise<CatalogRoom>;
+  space(): Promise<CatalogSpace>;
 }
 
 /** What the catalog takes on its disk, and what is free there. */
-export interface CatalogRoom {
+export interface CatalogSpace {
   readonly catalogBytes: number;
   readonly freeBytes: number;
 }
@@ -100,7 +100,7 @@ export interface LogStore {
     /** Entries up to here are committed; perhaps later ones, too. 0: not known. */
     readonly commitIndex: LogIndex;
     /** Whether the log lacks entries that were acknowledged. */
-    readonly lostPromises: boolean;
+    readonly lostAcks: boolean;
     /** The last entry that may have been acknowledged. Its index is higher than any if the record of it is damaged. */
     readonly promised: LogPosition;
   };
@@ -123,10 +123,10 @@ export interface LogStore {
   /** Removes all entries and continues after `base`, because a snapshot covers everything before. Not beside a read. */
   reset(base: LogPosition): Promise<void>;
   /**
-   * Notes that peers have restored the lost entries (`recovered.lostPromises`), so that the next start need not doubt
+   * Notes that peers have restored the lost entries (`recovered.lostAcks`), so that the next start need not doubt
    * this node.
    */
-  promisesRefilled(): Promise<void>;
+  markAcksRestored(): Promise<void>;
 }
 
 /**
@@ -163,13 +163,13 @@ export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
 }
 
 /** A blob on this node's disk. */
-export interface StoredBlob extends BlobFacts {
+export interface StoredBlob extends BlobInfo {
   readonly staged: Staged;
 }
 
 /** A blob with its bytes in memory. */
 export interface SmallBlob {
-  readonly facts: BlobFacts;
+  readonly info: BlobInfo;
   readonly bytes: Uint8Array;
   /** Of the bytes, by `BlockTable`, made when they were hashed: where they have it, they are not hashed again. */
   readonly checksum?: number | undefined;
@@ -207,13 +207,13 @@ export interface BlobStore {
    * Bytes of a blob as they lie, whatever its header and checksums say: only for who proves them by their sha256.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
    */
-  unchecked(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;
+  readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;
   /**
    * Resolves once a blob that is visible now, if it is, also survives a power cut, and whatever was said of it before: it becomes visible a
    * moment before, or counts again though it was removed.
    * @throws {DepositoError} as `open`; `not-enough-space`, `storage-failed`
    */
-  settled(blobId: BlobId): Promise<void>;
+  ensureDurable(blobId: BlobId): Promise<void>;
   /** Removes a visible blob; resolves once that is durable; fine if it is not there. */
   remove(blobIds: readonly BlobId[]): Promise<void>;
   /** Visible blobs in id order after `after`, without reading their bytes. */
@@ -221,31 +221,31 @@ export interface BlobStore {
   /** The names of the visible blobs in id order after `after`, some thousands at a time at most; nothing of the blobs is read. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   /** Of small blobs that are not visible, since what they lay in is not there; `collect` forgets them. */
-  awayIds(): AsyncIterable<readonly BlobId[]>;
+  missingIds(): AsyncIterable<readonly BlobId[]>;
   /** The highest number given so far: no blob that is visible now was staged with a higher one. */
   readonly lastStaged: Staged;
   /**
-   * Removes those of the blobs that were staged at `upTo` or before; durable when it resolves. Each is looked at and
+   * Removes those of the blobs that were staged at `maxStaged` or before; durable when it resolves. Each is looked at and
    * removed in one, so that a newer one that took its place a moment ago stays.
    */
-  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<Collected>;
+  collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<CollectResult>;
   /** Until so much of the disk is free, gives back room also where more has to be moved for it than usual; behind the call. */
-  makeRoom(freeBytes: number): void;
+  reclaimSpace(freeBytes: number): void;
   /** Whether what lay there at the start is part of `usage` already: a million blobs are counted in some minutes. */
   readonly isCounted: boolean;
   /** Whether a part of the disk could not be read, and blobs may lie there that are not known. */
-  readonly mayHoldMore: boolean;
+  readonly hasUnknownBlobs: boolean;
   usage(): { readonly files: number; readonly bytes: number };
   close(): Promise<void>;
 }
 
 /** What became of orphaned blobs. */
-export interface Collected {
+export interface CollectResult {
   readonly files: number;
   /** Plain bytes of what was removed. */
   readonly bytes: number;
   /** The lowest number among those that were left; undefined: none was. */
-  readonly lowestLeft: Staged | undefined;
+  readonly lowestRemaining: Staged | undefined;
 }
 
 /**
@@ -261,9 +261,9 @@ export interface ScrubProgress {
 }
 
 /** Keeps the progress on disk. */
-export interface ScrubRecord {
+export interface ScrubProgressStore {
   /** The last progress of the former process. */
-  readonly found: ScrubProgress | undefined;
+  readonly saved: ScrubProgress | undefined;
   /** Never fails, because lost progress is only repeated. */
   save(progress: ScrubProgress): Promise<void>;
 }
@@ -297,7 +297,7 @@ export interface LinkingWriter extends BlobWriter {
    * Appends a blob of this store, verified. `onChunk` is awaited for each chunk, before one that `isCopied` is written.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`, and what `onChunk` throws.
    */
-  append(part: BlobFacts, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void>;
+  append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void>;
   /** Ends the bytes, and returns their checksum by `BlockTable`. `commit` needs that of the bytes that were hashed. */
   finish(): number;
 }
@@ -310,6 +310,6 @@ export interface BlobReader {
    * One reader reads one range. With `buffers`, a chunk's bytes are good until the next chunk, or the end, is asked for.
    * @throws {DepositoError} `range-not-satisfiable`, at once.
    */
-  read(range: { readonly start: number; readonly end: number }, buffers?: ChunkBuffers): AsyncIterable<Uint8Array>;
+  read(range: { readonly start: number; readonly end: number }, buffers?: ReadBufferPool): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }

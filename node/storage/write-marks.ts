@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { DepositoError } from "../base/errors.ts";
 import type { Write } from "../catalog/types.ts";
 import { readFailure } from "./disk-errors.ts";
-import type { LevelStore } from "./level.ts";
+import type { LevelDbStore } from "./level.ts";
 
 /**
  * Numbered marks, one in each batch, which reveal a batch that is lost between others. `system/level-wal.ts` prevents
@@ -10,36 +10,36 @@ import type { LevelStore } from "./level.ts";
  *
  *   0xff <number, 8 bytes>  →  CRC32 of the key
  *
- * The last `marksKept` stay. A batch that is still in the write-ahead log is among them, because a write buffer holds
+ * The last `markersKept` stay. A batch that is still in the write-ahead log is among them, because a write buffer holds
  * fewer batches than that; an older one lies in a synced table.
  */
-const marksKept = 65_536;
+const markersKept = 65_536;
 const prefix = 0xff;
 
 /** The first key of the marks, after all keys that a catalog may use. */
-export const marksStart: Uint8Array = Buffer.of(prefix);
-const marksEnd: Uint8Array = Buffer.of(prefix, 0xff);
+export const markersStart: Uint8Array = Buffer.of(prefix);
+const markersEnd: Uint8Array = Buffer.of(prefix, 0xff);
 
 /** Whether a key is reserved for marks. */
-export const isMarkKey = (key: Uint8Array): boolean => key[0] === prefix;
+export const isMarkerKey = (key: Uint8Array): boolean => key[0] === prefix;
 
 /** The mark for the batch with this number, and the removal of an old one. */
-export function markWrites(number: number): Write[] {
+export function markerWrites(number: number): Write[] {
   const key = keyOf(number);
-  const mark = { key, value: valueOf(key) };
-  return number > marksKept ? [mark, { key: keyOf(number - marksKept), value: undefined }] : [mark];
+  const marker = { key, value: valueOf(key) };
+  return number > markersKept ? [marker, { key: keyOf(number - markersKept), value: undefined }] : [marker];
 }
 
 /**
  * The number of the last batch, 0 when there was none.
  * @throws {DepositoError} `catalog-damaged` when one before it is missing; `storage-unreadable`
  */
-export async function lastMark(level: LevelStore): Promise<number> {
+export async function verifyMarkers(db: LevelDbStore): Promise<number> {
   let first: number | undefined;
   let last = 0;
   let gap: string | undefined;
   try {
-    for await (const rows of level.rows({ from: marksStart, before: marksEnd }, 1 << 20)) {
+    for await (const rows of db.rows({ from: markersStart, before: markersEnd }, 1 << 20)) {
       for (const { key, value } of rows) {
         const number = numberOf(key, value);
         first ??= number;
@@ -49,14 +49,15 @@ export async function lastMark(level: LevelStore): Promise<number> {
       }
     }
   } catch (error) {
-    throw readFailure(level.path, error, "catalog-damaged");
+    throw readFailure(db.path, error, "catalog-damaged");
   }
-  if (gap !== undefined) throw missing(gap);
-  if (first !== undefined && first !== Math.max(1, last - marksKept + 1)) throw missing(`before mark ${first}`);
+  if (gap !== undefined) throw missingBatchError(gap);
+  if (first !== undefined && first !== Math.max(1, last - markersKept + 1))
+    throw missingBatchError(`before mark ${first}`);
   return last;
 }
 
-function missing(where: string): DepositoError {
+function missingBatchError(where: string): DepositoError {
   return new DepositoError("catalog-damaged", `writes ${where} are missing`);
 }
 

@@ -19,39 +19,45 @@ export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
 export type Remedy = "wait" | "add-node" | "return-node" | "deposit";
 
 /** Whether a node's replicas can be read now, may be later, or are given up. */
-export type Reach = "here" | "away" | "gone";
+export type Reachability = "here" | "away" | "gone";
 
 /** The nodes as they are now, as far as this one knows. */
-export interface Nodes {
+export interface ClusterView {
   readonly members: readonly MemberRecord[];
-  readonly heard: Gossip["of"];
+  readonly gossipOf: Gossip["of"];
   readonly isSilent: Gossip["isSilent"];
 }
 
-type Kept = Pick<FileRecord, "replicas" | "holders">;
+type FileReplicas = Pick<FileRecord, "replicas" | "holders">;
 
-export function reachOf({ members, isSilent }: Pick<Nodes, "members" | "isSilent">, node: NodeId): Reach {
+export function reachabilityOf(
+  { members, isSilent }: Pick<ClusterView, "members" | "isSilent">,
+  node: NodeId,
+): Reachability {
   const member = members.find(({ id }) => id === node);
   if (member === undefined || member.state === "lost") return "gone";
   return member.away || isSilent(node) ? "away" : "here";
 }
 
-export function stateOf({ replicas, holders }: Kept, reach: (node: NodeId) => Reach): FileState {
-  let here = 0;
+export function fileStateOf(
+  { replicas, holders }: FileReplicas,
+  reachability: (node: NodeId) => Reachability,
+): FileState {
+  let reachable = 0;
   let away = 0;
   for (const { node, state } of holders) {
     if (state !== "present") continue;
-    const where = reach(node);
-    if (where === "here") here += 1;
-    if (where === "away") away += 1;
+    const nodeState = reachability(node);
+    if (nodeState === "here") reachable += 1;
+    if (nodeState === "away") away += 1;
   }
-  if (here >= replicas) return "safe";
-  if (here > 0) return here === 1 ? "at-risk" : "short";
+  if (reachable >= replicas) return "safe";
+  if (reachable > 0) return reachable === 1 ? "at-risk" : "short";
   return away > 0 ? "unreachable" : "lost";
 }
 
 /** What makes a file safe that is in `state`; undefined where nothing is needed. */
-export function remedyOf(file: Kept, state: FileState, nodes: Nodes): Remedy | undefined {
+export function remedyOf(file: FileReplicas, state: FileState, nodes: ClusterView): Remedy | undefined {
   switch (state) {
     case "safe":
       return undefined;
@@ -66,13 +72,15 @@ export function remedyOf(file: Kept, state: FileState, nodes: Nodes): Remedy | u
 }
 
 /** What it takes for as many replicas as are wanted to be on nodes that keep them. */
-export function remedyForCount({ replicas, holders }: Kept, nodes: Nodes): Remedy {
-  const isHere = ({ id }: MemberRecord) => reachOf(nodes, id) === "here";
-  const has = (node: NodeId) => holders.some((holder: Holder) => holder.node === node && holder.state === "present");
+export function remedyForCount({ replicas, holders }: FileReplicas, nodes: ClusterView): Remedy {
+  const isReachable = ({ id }: MemberRecord) => reachabilityOf(nodes, id) === "here";
+  const hasReplica = (node: NodeId) =>
+    holders.some((holder: Holder) => holder.node === node && holder.state === "present");
   const storing = placementMembers(nodes.members);
-  const able = storing.filter(
-    (member) => isHere(member) && (has(member.id) || nodes.heard(member.id)?.status.takesBytes !== false),
+  const eligible = storing.filter(
+    (member) =>
+      isReachable(member) && (hasReplica(member.id) || nodes.gossipOf(member.id)?.status.takesBytes !== false),
   );
-  if (able.length >= replicas) return "wait";
-  return nodes.members.some((member) => reachOf(nodes, member.id) === "away") ? "return-node" : "add-node";
+  if (eligible.length >= replicas) return "wait";
+  return nodes.members.some((member) => reachabilityOf(nodes, member.id) === "away") ? "return-node" : "add-node";
 }

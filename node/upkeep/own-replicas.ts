@@ -1,71 +1,71 @@
-import type { BlobFacts } from "../catalog/types.ts";
+import type { BlobInfo } from "../catalog/types.ts";
 import type { LostReplica } from "../storage/holder.ts";
 import type { CatalogSnapshot, ScrubProgress } from "../storage/types.ts";
-import { GarbageCollection } from "./holder/garbage-collection.ts";
-import { OwnProofs } from "./holder/own-proofs.ts";
+import { GarbageCollector } from "./holder/garbage-collection.ts";
+import { LocalProver } from "./holder/own-proofs.ts";
 import { Reconciler } from "./holder/reconciler.ts";
-import { renewReplica } from "./holder/renewal.ts";
+import { replaceUnreadableReplica } from "./holder/renewal.ts";
 import { ReplicaProofs } from "./holder/replica-proofs.ts";
 import { Scrub } from "./holder/scrub.ts";
-import { forgettingSilentLeavers } from "./holder/silent-leavers.ts";
-import type { UpkeepOptions } from "./options.ts";
+import { createUnreachableNodeRemoval } from "./holder/silent-leavers.ts";
+import type { MaintenanceOptions } from "./options.ts";
 
-export interface OwnReplicasOptions extends UpkeepOptions {
+export interface ReplicaMaintenanceOptions extends MaintenanceOptions {
   /** The applied catalog as it stands now; must be closed. */
-  readonly frozenCatalog: () => Promise<CatalogSnapshot>;
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
 }
 
 /** What looks after the replicas of one node, from `start` to `close`. */
-export interface OwnReplicas {
+export interface ReplicaMaintenance {
   start(): void;
   close(): Promise<void>;
   /** Told of a replica that a reader found damaged or gone. */
   readonly reportLost: (lost: LostReplica) => void;
   /** Whether each is whole here, read from the disk to its end, in the order of `blobs`; null: it cannot be read now. @throws the signal's reason. */
-  prove(blobs: readonly BlobFacts[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
+  prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   /** How far the verifying of this node's replicas is. */
-  scrubbed(): ScrubProgress;
+  scrubProgress(): ScrubProgress;
 }
 
-export function keepReplicas(options: OwnReplicasOptions): OwnReplicas {
+export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): ReplicaMaintenance {
   const { clients, replication, scrubRecord: record, onReplicasCompared: onCompared } = options;
-  const { spareTime: pace, promptTime, unhurriedTime } = clients;
-  const own = new OwnProofs({ ...options, reportLost: (lost) => void reconciler.reportLost(lost) });
-  const proofs = new ReplicaProofs({ ...options, own });
+  const { backgroundThrottle: throttle, urgentThrottle, slowThrottle } = clients;
+  const localProver = new LocalProver({ ...options, reportLost: (lost) => void reconciler.reportLost(lost) });
+  const proofs = new ReplicaProofs({ ...options, localProver });
   const reconciler = new Reconciler({ ...options, proofs });
-  const collection = new GarbageCollection({
+  const collector = new GarbageCollector({
     ...options,
     proofs,
-    pace: unhurriedTime,
-    partingPace: promptTime,
+    throttle: slowThrottle,
+    urgentThrottle,
     reportGone: (blobIds) => reconciler.reportGone(blobIds),
   });
-  const leavers = forgettingSilentLeavers({ ...options, proofs, pace: promptTime });
+  const nodeRemoval = createUnreachableNodeRemoval({ ...options, proofs, throttle: urgentThrottle });
   const scrub = new Scrub({
     ...options,
-    pace,
+    throttle,
     record,
     onCompared,
     reportLost: (lost) => reconciler.reportLost(lost),
-    renew: (blobId) => renewReplica(options, blobId),
+    replaceUnreadable: (blobId) => replaceUnreadableReplica(options, blobId),
   });
   return {
     start: () => {
       reconciler.start();
-      leavers.start();
+      nodeRemoval.start();
       // Until then the catalog may be older than what this node deleted before it was killed, and that would be missed.
       void replication.caughtUp.then(() => {
-        collection.start();
+        collector.start();
         scrub.start();
       });
     },
     close: async () => {
-      own.close();
+      localProver.close();
       proofs.close();
-      await Promise.all([reconciler, leavers, collection, scrub].map((keeper) => keeper.close()));
+      await Promise.all([reconciler, nodeRemoval, collector, scrub].map((worker) => worker.close()));
     },
     reportLost: (lost) => void reconciler.reportLost(lost),
-    prove: (blobs, signal) => own.prove(blobs, signal),
-    scrubbed: () => scrub.progress,
+    prove: (blobs, signal) => localProver.prove(blobs, signal),
+    scrubProgress: () => scrub.progress,
   };
 }

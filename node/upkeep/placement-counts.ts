@@ -1,6 +1,6 @@
 import type { LogIndex } from "../base/ids.ts";
-import { inPieces, type Pace } from "../base/spare-time.ts";
-import { everyFile, parseFileKey } from "../catalog/keys.ts";
+import { type Throttle, throttlePages } from "../base/spare-time.ts";
+import { allFilesRange, parseFileKey } from "../catalog/keys.ts";
 import { asListed, listedFile } from "../catalog/listed-file.ts";
 import { readMeta } from "../catalog/meta.ts";
 import type { ChangedRow } from "../catalog/overlay.ts";
@@ -14,19 +14,19 @@ export interface Placement extends Pick<FileRecord, "replicas" | "holders"> {
   readonly files: number;
 }
 
-interface Sum extends Placement {
+interface PlacementCounter extends Placement {
   files: number;
 }
 
 export interface PlacementCountsOptions {
-  readonly group: Pick<Replication, "applied" | "files">;
-  readonly frozenCatalog: () => Promise<CatalogSnapshot>;
-  readonly pace: Pace;
+  readonly cluster: Pick<Replication, "applied" | "files">;
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly throttle: Throttle;
 }
 
-const filesAtOnce = 200;
+const pageRows = 200;
 /** Rows say the same in many ways, as their holders may stand in any order; so many of these are remembered. */
-const mostKeys = 10_000;
+const maxCachedKeys = 10_000;
 
 /**
  * How many files lie on the same nodes, so that what the absence of a node means is known without a look at the files:
@@ -38,8 +38,8 @@ const mostKeys = 10_000;
  */
 export class PlacementCounts {
   readonly #options: PlacementCountsOptions;
-  readonly #sums = new Map<string, Sum>();
-  readonly #byKey = new Map<string, Sum>();
+  readonly #counters = new Map<string, PlacementCounter>();
+  readonly #byKey = new Map<string, PlacementCounter>();
   #isComplete = false;
 
   constructor(options: PlacementCountsOptions) {
@@ -48,26 +48,27 @@ export class PlacementCounts {
 
   /** Undefined until all files are counted. */
   get all(): Iterable<Placement> | undefined {
-    return this.#isComplete ? this.#sums.values() : undefined;
+    return this.#isComplete ? this.#counters.values() : undefined;
   }
 
   /** Counts all files, and their changes from then on until `signal` aborts. @throws what reading the catalog throws; it can be tried again */
-  async begin(signal: AbortSignal): Promise<void> {
-    const { group, frozenCatalog, pace } = this.#options;
-    this.#sums.clear();
+  async start(signal: AbortSignal): Promise<void> {
+    const { cluster, snapshotCatalog, throttle } = this.#options;
+    this.#counters.clear();
     this.#byKey.clear();
-    const early: { readonly applied: LogIndex; readonly rows: readonly ChangedRow[] }[] = [];
-    let changed = (rows: readonly ChangedRow[]): void => {
-      early.push({ applied: group.applied, rows });
+    const buffered: { readonly applied: LogIndex; readonly rows: readonly ChangedRow[] }[] = [];
+    let onChange = (rows: readonly ChangedRow[]): void => {
+      buffered.push({ applied: cluster.applied, rows });
     };
-    const stop = group.files.watchAll((rows) => changed(rows));
+    const stop = cluster.files.watchAll((rows) => onChange(rows));
     try {
-      const catalog = await frozenCatalog();
+      const catalog = await snapshotCatalog();
       try {
         const { index } = readMeta(catalog).applied;
-        changed = (rows) => this.#change(rows);
-        for (const { applied, rows } of early) if (applied > index) this.#change(rows);
-        for await (const rows of inPieces(pace, signal, filesOf(catalog))) for (const row of rows) this.#add(row, 1);
+        onChange = (rows) => this.#applyChanges(rows);
+        for (const { applied, rows } of buffered) if (applied > index) this.#applyChanges(rows);
+        for await (const rows of throttlePages(throttle, signal, filePages(catalog)))
+          for (const row of rows) this.#add(row, 1);
       } finally {
         await catalog.close();
       }
@@ -79,7 +80,7 @@ export class PlacementCounts {
     this.#isComplete = true;
   }
 
-  #change(rows: readonly ChangedRow[]): void {
+  #applyChanges(rows: readonly ChangedRow[]): void {
     for (const { key, before, value } of rows) {
       if (before !== undefined) this.#add({ key, value: before }, -1);
       if (value !== undefined) this.#add({ key, value }, 1);
@@ -90,29 +91,29 @@ export class PlacementCounts {
     const { clientId, name } = parseFileKey(row.key);
     const file = asListed(listedFile(clientId, row, name));
     const { placementKey } = file;
-    let sum = this.#byKey.get(placementKey);
-    if (sum === undefined) {
-      if (this.#byKey.size === mostKeys) this.#byKey.clear();
-      this.#byKey.set(placementKey, (sum = this.#sumFor(file)));
+    let counter = this.#byKey.get(placementKey);
+    if (counter === undefined) {
+      if (this.#byKey.size === maxCachedKeys) this.#byKey.clear();
+      this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
     }
-    sum.files += files;
+    counter.files += files;
   }
 
-  #sumFor({ replicas, holders }: Pick<FileRecord, "replicas" | "holders">): Sum {
+  #counterFor({ replicas, holders }: Pick<FileRecord, "replicas" | "holders">): PlacementCounter {
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
     const text = `${replicas} ${nodes.join()}`;
-    const sum = this.#sums.get(text) ?? { replicas, holders: present, files: 0 };
-    this.#sums.set(text, sum);
-    return sum;
+    const counter = this.#counters.get(text) ?? { replicas, holders: present, files: 0 };
+    this.#counters.set(text, counter);
+    return counter;
   }
 }
 
-async function* filesOf(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {
+async function* filePages(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {
   let after: Uint8Array | undefined;
   do {
-    const rows = await catalog.range({ ...everyFile(after), limit: filesAtOnce });
+    const rows = await catalog.range({ ...allFilesRange(after), limit: pageRows });
     yield rows;
-    after = rows.length < filesAtOnce ? undefined : rows.at(-1)?.key;
+    after = rows.length < pageRows ? undefined : rows.at(-1)?.key;
   } while (after !== undefined);
 }

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { hasCode } from "../base/errors.ts";
 import type { BlobId } from "../base/ids.ts";
-import type { BlobFacts } from "../catalog/types.ts";
-import { ChunkBuffers } from "../storage/blobs/chunk-buffers.ts";
+import type { BlobInfo } from "../catalog/types.ts";
+import { ReadBufferPool } from "../storage/blobs/chunk-buffers.ts";
 import type { LocalHolder, LostReplica } from "../storage/holder.ts";
 
 /** What became of one look at a replica; `stopped`: it was not read to its end. */
@@ -10,19 +10,19 @@ export type ReplicaCondition = "sound" | LostReplica["how"] | "stopped";
 
 /**
  * Reads a whole replica of this node, each block against its checksum and all of it against the digest that the catalog
- * names. `take` is asked after each chunk whether the next may be read.
+ * names. `takeBytes` is asked after each chunk whether the next may be read.
  * @throws {DepositoError} what says nothing about the replica: `storage-unreadable` where the disk does not show it now.
  */
 export async function checkReplica(
   holder: Pick<LocalHolder, "read">,
-  { blobId, sizeBytes, sha256 }: BlobFacts,
-  take: (bytes: number) => Promise<boolean>,
+  { blobId, sizeBytes, sha256 }: BlobInfo,
+  takeBytes: (bytes: number) => Promise<boolean>,
 ): Promise<ReplicaCondition> {
   const digest = createHash("sha256");
   try {
-    for await (const chunk of await holder.read(blobId, { start: 0, end: sizeBytes }, new ChunkBuffers())) {
+    for await (const chunk of await holder.read(blobId, { start: 0, end: sizeBytes }, new ReadBufferPool())) {
       digest.update(chunk);
-      if (!(await take(chunk.length))) return "stopped";
+      if (!(await takeBytes(chunk.length))) return "stopped";
     }
     return digest.digest("hex") === sha256 ? "sound" : "damaged";
   } catch (error) {
@@ -34,7 +34,7 @@ export async function checkReplica(
 }
 
 /** Whether this node's disk has anything of a blob, as far as it shows. */
-export async function isHere(holder: Pick<LocalHolder, "read">, blobId: BlobId): Promise<boolean> {
+export async function existsOnDisk(holder: Pick<LocalHolder, "read">, blobId: BlobId): Promise<boolean> {
   try {
     for await (const _ of await holder.read(blobId, { start: 0, end: 0 })) break;
     return true;

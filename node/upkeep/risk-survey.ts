@@ -1,9 +1,9 @@
-import { pause } from "../base/aborting.ts";
+import { sleep } from "../base/aborting.ts";
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
-import { type FileState, type Reach, reachOf, stateOf } from "./file-state.ts";
+import { type FileState, fileStateOf, type Reachability, reachabilityOf } from "./file-state.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions } from "./placement-counts.ts";
 
 /** Files that have less than they want, that one more loss would end, or that cannot be read now. */
@@ -18,8 +18,8 @@ export interface FilesAtRisk {
   readonly lost: number;
 }
 
-export interface RiskSurveyOptions extends PlacementCountsOptions {
-  readonly group: PlacementCountsOptions["group"] & Pick<Replication, "members" | "totals">;
+export interface RiskCounterOptions extends PlacementCountsOptions {
+  readonly cluster: PlacementCountsOptions["cluster"] & Pick<Replication, "members" | "totals">;
   readonly isSilent: Gossip["isSilent"];
   readonly clock: Clock;
   /** A bug came to light: the process must end. */
@@ -27,102 +27,106 @@ export interface RiskSurveyOptions extends PlacementCountsOptions {
 }
 
 /** How long a request waits for the first count; of millions of files it takes longer. */
-const patienceMs = 500;
-export const none: FilesAtRisk = { short: 0, atRisk: 0, unreadable: 0, lost: 0 };
+const firstCountTimeoutMs = 500;
+export const noFilesAtRisk: FilesAtRisk = { short: 0, atRisk: 0, unreadable: 0, lost: 0 };
 
 /**
  * Counts the files at risk. The totals of the catalog know them while all nodes are there, and the counts for each set of nodes
  * while some are away. These are begun when the first question comes, and kept from then on.
  */
-export class RiskSurvey {
-  readonly #options: RiskSurveyOptions;
+export class RiskCounter {
+  readonly #options: RiskCounterOptions;
   readonly #placements: PlacementCounts;
-  #underWay: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
   readonly #closing = new AbortController();
 
-  constructor(options: RiskSurveyOptions) {
+  constructor(options: RiskCounterOptions) {
     this.#options = options;
     this.#placements = new PlacementCounts(options);
   }
 
   /** `isExact`: no node that has anything is away, or all files are counted. */
   read(): FilesAtRisk & { readonly isExact: boolean } {
-    this.#begin();
-    const absent = this.#absent();
+    this.#startCounting();
+    const unreachable = this.#unreachableNodes();
     const placements = this.#placements.all;
-    if (absent.size === 0 || placements === undefined) {
-      const { short, single, none: without } = this.#options.group.totals();
-      return { short, atRisk: single, unreadable: without, lost: without, isExact: absent.size === 0 };
+    if (unreachable.size === 0 || placements === undefined) {
+      const { short, single, none: without } = this.#options.cluster.totals();
+      return { short, atRisk: single, unreadable: without, lost: without, isExact: unreachable.size === 0 };
     }
-    return { ...countedWithout(absent, placements), isExact: true };
+    return { ...countAtRisk(unreachable, placements), isExact: true };
   }
 
   /** The same if these nodes were out of reach, too, once all files are counted. @throws {DepositoError} `no-quorum` */
-  async without(nodes: ReadonlySet<NodeId>): Promise<FilesAtRisk> {
-    this.#begin();
-    await this.#underWay;
+  async assumingDown(nodes: ReadonlySet<NodeId>): Promise<FilesAtRisk> {
+    this.#startCounting();
+    await this.#inFlight;
     const placements = this.#placements.all;
     if (placements === undefined) throw new DepositoError("no-quorum", "the files cannot be counted now: ask again");
-    const absent = this.#absent();
-    return countedWithout(new Map([...[...nodes].map((node) => [node, "away"] as const), ...absent]), placements);
+    const unreachable = this.#unreachableNodes();
+    return countAtRisk(new Map([...[...nodes].map((node) => [node, "away"] as const), ...unreachable]), placements);
   }
 
   /** Resolves once `read` is exact, or soon. */
-  async renewed(): Promise<void> {
-    if (this.read().isExact || this.#underWay === undefined) return;
+  async waitUntilExact(): Promise<void> {
+    if (this.read().isExact || this.#inFlight === undefined) return;
     const ended = new AbortController();
-    void this.#underWay.then(() => ended.abort());
-    await pause(this.#options.clock, patienceMs, ended.signal);
+    void this.#inFlight.then(() => ended.abort());
+    await sleep(this.#options.clock, firstCountTimeoutMs, ended.signal);
   }
 
   /** Resolves when nothing is counted any more. */
   async close(): Promise<void> {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
-    await this.#underWay;
+    await this.#inFlight;
   }
 
   /** The nodes whose replicas cannot be read now, of those that have any. */
-  #absent(): ReadonlyMap<NodeId, Reach> {
-    const { group, isSilent } = this.#options;
-    const { nodes } = group.totals();
-    const members = group.members();
+  #unreachableNodes(): ReadonlyMap<NodeId, Reachability> {
+    const { cluster, isSilent } = this.#options;
+    const { nodes } = cluster.totals();
+    const members = cluster.members();
     const storing = members.filter(({ id }) => (nodes.get(id)?.present ?? 0) > 0);
-    const reaches = storing.map(({ id }) => [id, reachOf({ members, isSilent }, id)] as const);
-    return new Map(reaches.filter(([, reach]) => reach !== "here"));
+    const reachabilities = storing.map(({ id }) => [id, reachabilityOf({ members, isSilent }, id)] as const);
+    return new Map(reachabilities.filter(([, reachability]) => reachability !== "here"));
   }
 
-  #begin(): void {
+  #startCounting(): void {
     const { signal } = this.#closing;
-    if (signal.aborted || this.#underWay !== undefined || this.#placements.all !== undefined) return;
-    this.#underWay = this.#placements
-      .begin(signal)
+    if (signal.aborted || this.#inFlight !== undefined || this.#placements.all !== undefined) return;
+    this.#inFlight = this.#placements
+      .start(signal)
       .catch((error: unknown) => {
         // The catalog cannot be read now: the next request has the files counted.
         if (!(error instanceof DepositoError)) this.#options.onFatal(error);
       })
       .finally(() => {
-        this.#underWay = undefined;
+        this.#inFlight = undefined;
       });
   }
 }
 
-function countedWithout(absent: ReadonlyMap<NodeId, Reach>, placements: Iterable<Placement>): FilesAtRisk {
-  let all = none;
+function countAtRisk(unreachable: ReadonlyMap<NodeId, Reachability>, placements: Iterable<Placement>): FilesAtRisk {
+  let total = noFilesAtRisk;
   for (const placement of placements)
-    all = sum(all, countedAs[stateOf(placement, (node) => absent.get(node) ?? "here")], placement.files);
-  return all;
+    total = addRisk(
+      total,
+      riskByState[fileStateOf(placement, (node) => unreachable.get(node) ?? "here")],
+      placement.files,
+    );
+  return total;
 }
 
 /** What one file of each state adds. */
-export const countedAs: Readonly<Record<FileState, FilesAtRisk>> = {
-  safe: none,
-  short: { ...none, short: 1 },
-  "at-risk": { ...none, short: 1, atRisk: 1 },
-  unreachable: { ...none, short: 1, unreadable: 1 },
+export const riskByState: Readonly<Record<FileState, FilesAtRisk>> = {
+  safe: noFilesAtRisk,
+  short: { ...noFilesAtRisk, short: 1 },
+  "at-risk": { ...noFilesAtRisk, short: 1, atRisk: 1 },
+  unreachable: { ...noFilesAtRisk, short: 1, unreadable: 1 },
   lost: { short: 1, atRisk: 0, unreadable: 1, lost: 1 },
 };
 
-export function sum(one: FilesAtRisk, other: FilesAtRisk, times: number): FilesAtRisk {
+export function addRisk(one: FilesAtRisk, other: FilesAtRisk, times: number): FilesAtRisk {
   return {
     short: one.short + times * other.short,
     atRisk: one.atRisk + times * other.atRisk,

@@ -1,12 +1,12 @@
 import type { BlobId, NodeId } from "../base/ids.ts";
 import { stayingMembers } from "../catalog/members.ts";
 import type { FileRecord } from "../catalog/types.ts";
-import type { UpkeepOptions } from "./options.ts";
+import type { MaintenanceOptions } from "./options.ts";
 
-type Known = Pick<UpkeepOptions, "self" | "gossip" | "replication">;
+type SourceOptions = Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
 
 /** The nodes to read a file's bytes from, in the order to try them: those that are said to have them, then all others. */
-export function sourcesOf(options: Known, record: FileRecord): readonly NodeId[] {
+export function sourcesOf(options: SourceOptions, record: FileRecord): readonly NodeId[] {
   return [...presentSources(options, record), ...otherSources(options, record)];
 }
 
@@ -15,43 +15,46 @@ export function sourcesOf(options: Known, record: FileRecord): readonly NodeId[]
  * is wrong with them, then silent ones, which may only be slow to tell of themselves. Each file begins with another of the
  * peers, so that none serves them all.
  */
-export function presentSources(options: Known, { holders, blob }: FileRecord): readonly NodeId[] {
+export function presentSources(options: SourceOptions, { holders, blob }: FileRecord): readonly NodeId[] {
   const present = holders.filter(({ state }) => state === "present").map(({ node }) => node);
-  return inOrder(options, blob.blobId, present);
+  return orderSources(options, blob.blobId, present);
 }
 
 /**
  * All other members. Those that are to have a replica may have a damaged one that can be read in part; and after a restore,
  * replicas lie where they were moved since the backup, whatever the record says.
  */
-export function otherSources(options: Known, { holders, blob }: FileRecord): readonly NodeId[] {
+export function otherSources(options: SourceOptions, { holders, blob }: FileRecord): readonly NodeId[] {
   const isPresent = (node: NodeId) => holders.some((holder) => holder.node === node && holder.state === "present");
-  const named = holders.map(({ node }) => node).filter((node) => !isPresent(node));
+  const listed = holders.map(({ node }) => node).filter((node) => !isPresent(node));
   const members = options.replication.members().map(({ id }) => id);
-  const unnamed = members.filter((id) => !holders.some(({ node }) => node === id));
-  return [...inOrder(options, blob.blobId, named), ...inOrder(options, blob.blobId, unnamed)];
+  const unlisted = members.filter((id) => !holders.some(({ node }) => node === id));
+  return [...orderSources(options, blob.blobId, listed), ...orderSources(options, blob.blobId, unlisted)];
 }
 
-function inOrder(options: Known, blobId: BlobId, nodes: readonly NodeId[]): readonly NodeId[] {
+function orderSources(options: SourceOptions, blobId: BlobId, nodes: readonly NodeId[]): readonly NodeId[] {
   const { self } = options;
   const peers = nodes.filter((node) => node !== self);
   const first = peers.length === 0 ? 0 : Number.parseInt(blobId.slice(0, 8), 16) % peers.length;
-  const spread = [...peers.slice(first), ...peers.slice(0, first)];
-  const rank = standingIn(options);
-  const own = nodes.includes(self) ? [self] : [];
-  return [...own, ...spread.sort((one, other) => rank(one) - rank(other))];
+  const rotated = [...peers.slice(first), ...peers.slice(0, first)];
+  const rank = sourceRanker(options);
+  const local = nodes.includes(self) ? [self] : [];
+  return [...local, ...rotated.sort((one, other) => rank(one) - rank(other))];
 }
 
 /** Of nodes in the order to try them, one and others like it, of which none is better than the next. */
-export function firstAlike(
-  options: Pick<UpkeepOptions, "gossip" | "replication">,
+export function bestRankedSources(
+  options: Pick<MaintenanceOptions, "gossip" | "replication">,
   sources: readonly NodeId[],
 ): readonly NodeId[] {
-  const rank = standingIn(options);
+  const rank = sourceRanker(options);
   return sources.filter((node) => rank(node) === rank(sources[0] ?? node));
 }
 
-function standingIn({ gossip, replication }: Pick<UpkeepOptions, "gossip" | "replication">): (node: NodeId) => number {
+function sourceRanker({
+  gossip,
+  replication,
+}: Pick<MaintenanceOptions, "gossip" | "replication">): (node: NodeId) => number {
   const staying = stayingMembers(replication.members()).map(({ id }) => id);
   return (node) => (gossip.of(node)?.alive !== true ? 2 : staying.includes(node) ? 0 : 1);
 }

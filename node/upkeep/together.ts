@@ -1,30 +1,30 @@
 import type { FileCommand, Outcome } from "../catalog/types.ts";
-import type { Order, Replication } from "../consensus/types.ts";
+import type { ProposalRequest, Replication } from "../consensus/types.ts";
 
 /** Every node applies them, and clients wait for that. */
-const changesAtOnce = 64;
+const maxBatchCommands = 64;
 
 /**
  * Orders changes of different files in one entry of the log: an outcome for each, in their order.
  * @throws {DepositoError} as `Replication.propose`: none of them is known to have happened then
  */
-export async function proposeTogether(
-  group: Pick<Replication, "propose">,
+export async function proposeBatch(
+  cluster: Pick<Replication, "propose">,
   commands: readonly FileCommand[],
-  asker?: Order["asker"],
+  requester?: ProposalRequest["requester"],
 ): Promise<readonly Outcome[]> {
   if (commands.length === 0) return [];
-  const outcome = await group.propose({ type: "batch", commands, asker });
+  const outcome = await cluster.propose({ type: "batch", commands, requester });
   return outcome.type === "batch" ? outcome.results.map((result) => result.outcome) : commands.map(() => outcome);
 }
 
 /** The same for any number of changes, a few at a time. @throws likewise */
-export async function* proposeInSteps(
-  group: Pick<Replication, "propose">,
+export async function* proposeInBatches(
+  cluster: Pick<Replication, "propose">,
   commands: readonly FileCommand[],
 ): AsyncGenerator<void, void> {
-  for (let at = 0; at < commands.length; at += changesAtOnce) {
-    await proposeTogether(group, commands.slice(at, at + changesAtOnce));
+  for (let offset = 0; offset < commands.length; offset += maxBatchCommands) {
+    await proposeBatch(cluster, commands.slice(offset, offset + maxBatchCommands));
     yield;
   }
 }

@@ -19,10 +19,10 @@ export function oldestVerifiedAt({ roundStartedAt, previousRoundStartedAt }: Scr
 
 /** How much of its round a scrub has done, from 0 to 1. */
 export function roundRatio({ cursor }: ScrubProgress): number {
-  return cursor === undefined ? 0 : placeOf(cursor);
+  return cursor === undefined ? 0 : idFraction(cursor);
 }
 
 /** Where a blob stands in the order of all ids, from 0 to 1: ids are random, so it is how much of a round comes before it. */
-export function placeOf(blobId: BlobId): number {
+export function idFraction(blobId: BlobId): number {
   return Number.parseInt(blobId.slice(0, 8), 16) / 2 ** 32;
 }

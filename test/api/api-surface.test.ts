@@ -81,7 +81,7 @@ interface RouterLayer {
 }
 
 describe("the router", async () => {
-  const { app, routes, http, depot } = await startApi();
+  const { app, routes, http, service } = await startApi();
   const layers: readonly RouterLayer[] = (app as unknown as { router: { stack: RouterLayer[] } }).router.stack;
   const handlers = layers.flatMap((layer) => layer.route?.stack ?? []).filter(({ method }) => method !== undefined);
 
@@ -109,7 +109,7 @@ describe("the router", async () => {
       const ask = agent[path.endsWith("/events") ? "head" : method];
       const replies = [
         await ask?.(concrete),
-        await ask?.(concrete).set("Authorization", (await newClient(depot)).basic),
+        await ask?.(concrete).set("Authorization", (await newClient(service)).basic),
         await ask?.(concrete).set("Authorization", `Bearer ${adminToken}`),
       ];
       const expected = {
@@ -127,7 +127,7 @@ describe("the router", async () => {
 });
 
 describe("/openapi.json", async () => {
-  const { http, depot } = await startApi();
+  const { http, service } = await startApi();
   const { body: document } = await http.get("/openapi.json");
   const operations: readonly { method: string; path: string; operation: Record<string, never> }[] = Object.entries(
     document.paths,
@@ -191,7 +191,7 @@ describe("/openapi.json", async () => {
   });
 
   test("tells every header field of a file, and none that is not there", async () => {
-    const auth = { Authorization: (await newClient(depot)).basic };
+    const auth = { Authorization: (await newClient(service)).basic };
     const fieldsOf = (path: string, method: string, status: number) =>
       Object.entries<{ required: boolean }>(document.paths[path][method].responses[status].headers);
     const deposited = await http.put("/v1/files/told").set(auth).set("Prefer", "wait=0").send("bytes");

@@ -26,11 +26,11 @@ interface Sent {
   readonly end: ArchiveEnd;
 }
 
-interface Asked extends RequestInit {
+interface RequestContext extends RequestInit {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-async function ask(path: string, init: Asked = {}): Promise<Response> {
+async function ask(path: string, init: RequestContext = {}): Promise<Response> {
   const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
   return await fetch(`http://127.0.0.1:${api.port}${path}`, { ...init, headers: { authorization, ...init.headers } });
 }
@@ -221,8 +221,8 @@ describe("POST /v1/archive", () => {
   });
 
   test("that is sent again puts no file that had found no room over a later one of its name", async (t) => {
-    const { depot } = cluster.node(0);
-    const setQuota = (quotaBytes: number) => depot.editClient(cluster.client, { quotaBytes });
+    const { service } = cluster.node(0);
+    const setQuota = (quotaBytes: number) => service.editClient(cluster.client, { quotaBytes });
     t.after(() => setQuota(0));
     const sizes = [
       [200_000, 70_000],
@@ -235,7 +235,7 @@ describe("POST /v1/archive", () => {
         archiveOf({ [name]: first }).subarray(0, -tarEnd.length),
         archiveOf({ [name]: later }),
       ]);
-      await setQuota((await depot.client(cluster.client)).bytes + 100_000);
+      await setQuota((await service.client(cluster.client)).bytes + 100_000);
       const short = await send(archive, { "idempotency-key": name });
       await setQuota(0);
       await send(archive, { "idempotency-key": name });
@@ -243,7 +243,7 @@ describe("POST /v1/archive", () => {
       const problems = short.lines.map((line) => line.outcome === "refused" && line.problem.type);
       assert.deepEqual(problems, ["/problems/not-enough-space", "/problems/not-enough-space"]);
 
-      await setQuota((await depot.client(cluster.client)).bytes + 100_000);
+      await setQuota((await service.client(cluster.client)).bytes + 100_000);
       assert.deepEqual(outcomes(await send(archive)), [
         [name, "refused"],
         [name, "unchanged"],
@@ -431,7 +431,7 @@ describe("POST /v1/changes", () => {
     );
     const { records } = await cluster
       .node(0)
-      .depot.list({ grant: cluster.grant, prefix: folder, delimiter: undefined, after: undefined, limit: 10 });
+      .service.list({ grant: cluster.grant, prefix: folder, delimiter: undefined, after: undefined, limit: 10 });
     assert.deepEqual(
       records.map(({ name }) => name.slice(folder.length)),
       ["b", "c", "e", "new"],

@@ -46,11 +46,11 @@ test("Audit log: its file may be renamed at any time under load, and no line is 
   const { log, file, metrics } = openLog(t);
   const all = 20_000;
   for (let count = 0; count < all; count++) {
-    log.note({ count });
+    log.append({ count });
     if (count % 500 === 0) await new Promise((resolve) => setImmediate(resolve));
     if (count % 2000 === 1999) {
       await log.close(); // the file is there
-      log.note({ count: "while it is renamed" });
+      log.append({ count: "while it is renamed" });
       renameSync(file, `${file}.${String(count).padStart(5, "0")}`);
     }
   }
@@ -70,11 +70,11 @@ test("Audit log: its file may be renamed at any time under load, and no line is 
 test("Audit log: what cannot be written is counted, and lines are whole again once there is a way", async (t) => {
   const folder = join(temporaryFolder(t), "later");
   const { log, file, metrics } = openLog(t, join(folder, "audit.log"));
-  log.note({ count: 1 });
+  log.append({ count: 1 });
   await log.close();
   assert.match(await metrics.metrics(), /deposito_audit_lines_total\{result="lost"\} 1\n/);
   mkdirSync(folder);
-  log.note({ count: 2 });
+  log.append({ count: 2 });
   await log.close();
   const [blank, ...texts] = readFileSync(file, "utf8").split("\n");
   assert.deepEqual([blank, texts.length], ["", 2], "a line that was cut off has ended");
@@ -86,15 +86,15 @@ test("Audit log: a pipe without a reader holds nothing up", async (t) => {
   const pipe = join(temporaryFolder(t), "pipe");
   execFileSync("mkfifo", [pipe]);
   const { log, metrics } = openLog(t, pipe);
-  log.note({ count: 1 });
+  log.append({ count: 1 });
   await log.close();
   assert.match(await metrics.metrics(), /deposito_audit_lines_total\{result="lost"\} 1\n/);
 });
 
 test("Audit log: has each change and each refusal, with who asked, and neither secrets nor reads", async (t) => {
   const { log, file, lines } = openLog(t);
-  const { http, client, depot } = await startApi({ audit: log });
-  const other = await newClient(depot);
+  const { http, client, service } = await startApi({ audit: log });
+  const other = await newClient(service);
   const put = http.put("/v1/files/letters/a%20b").set("Authorization", client.basic).set("X-Request-Id", "r-1");
   await put.send("a letter").expect(201);
   await http.get("/v1/files/letters/a%20b").set("Authorization", client.basic).expect(200);

@@ -15,14 +15,14 @@ describe("connections that misbehave", async () => {
     maxFileBytes: 1_000_000,
     limits: { headersTimeoutMs: 300 },
   });
-  const { depot, port, client } = api;
+  const { service, port, client } = api;
   const put = (name: string, ...lines: readonly string[]) =>
     head(`PUT /v1/files/${name} HTTP/1.1`, "Host: x", `Authorization: ${client.basic}`, ...lines);
 
   afterEach(async () => {
     assert.equal((await rawRequest(port, head("GET /livez HTTP/1.1", "Host: x"))).status, 200, "the node lives");
     await noConnections(api.server);
-    while (depot.depositsUnderWay > 0) await delay(1); // no deposit is left behind
+    while (service.depositsUnderWay > 0) await delay(1); // no deposit is left behind
     assert.equal(api.cluster.node(0).replication.totals().files, 0, "nothing is kept");
     assert.deepEqual(api.fatal, []);
   });
@@ -74,11 +74,11 @@ describe("connections that misbehave", async () => {
     for (const fields of [["Content-Length: 10"], ["Transfer-Encoding: chunked"]]) {
       const connection = await RawConnection.open(port);
       connection.write(`${put("aborted", ...fields)}${fields[0]?.startsWith("C") ? "abc" : "3\r\nabc\r\n"}`);
-      while (depot.depositsUnderWay === 0) await delay(1);
+      while (service.depositsUnderWay === 0) await delay(1);
       connection.socket.destroy();
       await noConnections(api.server);
-      while (depot.depositsUnderWay > 0) await delay(1);
-      assert.ok(hasCode(depot.depositErrors.at(-1), "upload-aborted"));
+      while (service.depositsUnderWay > 0) await delay(1);
+      assert.ok(hasCode(service.depositErrors.at(-1), "upload-aborted"));
     }
   });
 
@@ -112,7 +112,7 @@ describe("connections that misbehave", async () => {
     assertProblem(await connection.reply(), "file-too-large");
     await connection.closed();
     await sending;
-    assert.ok(hasCode(depot.depositErrors.at(-1), "file-too-large"));
+    assert.ok(hasCode(service.depositErrors.at(-1), "file-too-large"));
   });
 
   test("a client that reads only after it has sent a body that was not wanted still finds the answer", async () => {
@@ -194,12 +194,12 @@ describe("connections that misbehave", async () => {
 
   test("requests that are sent without waiting for answers take effect in their order", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    depot.beforeDecision = promise;
+    service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
     const path = (method: string) =>
       head(`${method} /v1/files/a HTTP/1.1`, "Host: x", `Authorization: ${client.basic}`);
     connection.write(`${put("a", "Content-Length: 5")}bytes${path("GET")}${path("DELETE")}`);
-    while (depot.depositsUnderWay === 0) await delay(1);
+    while (service.depositsUnderWay === 0) await delay(1);
     await delay(20);
     resolve();
     const replies = [await connection.reply(), await connection.reply(), await connection.reply()];
@@ -215,7 +215,7 @@ describe("connections that misbehave", async () => {
     const remove = head("DELETE /v1/files/kept HTTP/1.1", "Host: x", authorization);
     await rawRequest(port, `${put("kept", "Content-Length: 5")}bytes`);
     const { promise, resolve } = Promise.withResolvers<void>();
-    depot.beforeCredentials = promise;
+    service.beforeCredentials = promise;
     const connection = await RawConnection.open(port);
     connection.write(remove);
     await delay(20);
@@ -228,10 +228,10 @@ describe("connections that misbehave", async () => {
 
   test("garbage behind a whole request never overtakes its answer", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    depot.beforeDecision = promise;
+    service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
     connection.write(`${put("first", "Content-Length: 5")}bytes and more than declared\r\n\r\n`);
-    while (depot.depositsUnderWay === 0) await delay(1);
+    while (service.depositsUnderWay === 0) await delay(1);
     connection.write("which goes on\r\n\r\n");
     await delay(20);
     resolve();
@@ -268,14 +268,14 @@ test("a JSON body that comes a byte now and then ends with the time that a clien
 });
 
 describe("more requests under way than the node takes", async () => {
-  const api = await startApi({ limits: { requestsUnderWay: 1 } });
+  const api = await startApi({ limits: { requestsInFlight: 1 } });
 
   test("are answered 429 with Retry-After, and taken again afterwards", async () => {
     const connection = await RawConnection.open(api.port);
     connection.write(
       head("PUT /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 5"),
     );
-    while (api.depot.depositsUnderWay === 0) await delay(1);
+    while (api.service.depositsUnderWay === 0) await delay(1);
     const ask = (path: string, authorization = api.client.basic) =>
       rawRequest(api.port, head(`GET ${path} HTTP/1.1`, "Host: x", `Authorization: ${authorization}`));
     const refused = await ask("/v1/records");
@@ -292,11 +292,11 @@ describe("more requests under way than the node takes", async () => {
   });
 
   test("one address, and one client, has half of the places: others still find one", async () => {
-    const { port, depot, client } = await startApi({
-      limits: { requestsUnderWay: 4 },
+    const { port, service, client } = await startApi({
+      limits: { requestsInFlight: 4 },
       trustedProxies: ["loopback"],
     });
-    const other = await newClient(depot);
+    const other = await newClient(service);
     const from = (address: string, { basic } = client) => [
       "Host: x",
       `Authorization: ${basic}`,
@@ -309,14 +309,14 @@ describe("more requests under way than the node takes", async () => {
       const connection = await RawConnection.open(port);
       held.push(connection);
       connection.write(head(`PUT /v1/files/${held.length} HTTP/1.1`, ...from(...asked), "Content-Length: 5"));
-      while (depot.depositsUnderWay < held.length) await delay(1);
+      while (service.depositsUnderWay < held.length) await delay(1);
     };
     await hold("10.0.0.1");
     await hold("10.0.0.1", other);
     assert.match(assertProblem(await list("10.0.0.1"), "too-many-requests"), /address/);
     assert.equal((await list("10.0.0.2")).status, 200);
     held.pop()?.socket.destroy();
-    while (depot.depositsUnderWay > 1) await delay(1);
+    while (service.depositsUnderWay > 1) await delay(1);
     await hold("10.0.0.2");
     assert.match(assertProblem(await list("10.0.0.3"), "too-many-requests"), /client/);
     assert.equal((await list("10.0.0.3", other)).status, 200);
@@ -334,21 +334,21 @@ describe("more requests under way than the node takes", async () => {
   });
 
   test("who waits behind another request when the connection breaks is not counted for ever", async () => {
-    const { port, depot, client, server } = await startApi({ limits: { requestsUnderWay: 3 } });
+    const { port, service, client, server } = await startApi({ limits: { requestsInFlight: 3 } });
     const fields = ["Host: x", `Authorization: ${client.basic}`, "Content-Length: 5"];
     const page = head("GET /docs HTTP/1.1", "Host: x");
     // Bytes that are there already would be answered without the log, and not wait.
     for (const name of ["a", "b"]) {
       const put = head(`PUT /v1/files/${name} HTTP/1.1`, ...fields);
       const { promise, resolve } = Promise.withResolvers<void>();
-      depot.beforeDecision = promise;
+      service.beforeDecision = promise;
       const connection = await RawConnection.open(port);
       connection.write(`${put}bytes${page}`);
-      while (depot.depositsUnderWay === 0) await delay(1);
+      while (service.depositsUnderWay === 0) await delay(1);
       connection.socket.destroy();
       await noConnections(server);
       resolve();
-      while (depot.depositsUnderWay > 0) await delay(1);
+      while (service.depositsUnderWay > 0) await delay(1);
     }
     assert.equal((await rawRequest(port, page)).status, 200);
   });

@@ -10,7 +10,7 @@ const unknownId = "3f9c1f7e-0000-4000-8000-000000000000";
 describe("bad credentials", async () => {
   const api = await startApi();
   const { http, client } = api;
-  const revoked = await newClient(api.depot);
+  const revoked = await newClient(api.service);
   await http.post("/v1/clients/me/secret").set("Authorization", revoked.basic);
 
   const fields: readonly (readonly [string, string | undefined])[] = [

@@ -18,7 +18,7 @@ import { head, RawConnection } from "./support/raw-http.ts";
 import { adminToken, basicOf, newClient, startApi, type TestClient } from "./support/running-api.ts";
 
 describe("clients", async () => {
-  const { http, client, depot } = await startApi();
+  const { http, client, service } = await startApi();
 
   test("anyone may register where registration is open, with a label, an empty object or no body at all", async () => {
     const labelled = await http.post("/v1/clients").send({ label: "laptop" });
@@ -30,7 +30,7 @@ describe("clients", async () => {
   });
 
   test("without a majority no client is registered: 503, to be tried again", async () => {
-    depot.failure = new DepositoError("no-quorum", "no majority answered");
+    service.failure = new DepositoError("no-quorum", "no majority answered");
     assertProblem(await http.post("/v1/clients"), "no-quorum");
   });
 
@@ -120,7 +120,7 @@ describe("clients", async () => {
 
 describe("a secret that is replaced ends what was begun with it", async () => {
   const clock = new ManualClock();
-  const { http, depot, port } = await startApi({ clock });
+  const { http, service, port } = await startApi({ clock });
 
   /** Resolves once the client is authenticated, and its body awaited. */
   async function begin({ basic }: TestClient, line: string, sizeBytes: number, ...fields: readonly string[]) {
@@ -133,7 +133,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
 
   for (const door of ["PUT /v1/files/a", "PATCH /v1/records/a", "PATCH /v1/uploads"] as const)
     test(`${door}: nothing comes of a body whose last byte is sent afterwards`, async () => {
-      const client = await newClient(depot);
+      const client = await newClient(service);
       const auth = { Authorization: client.basic };
       await http.put("/v1/files/a").set(auth).set("Deposito-Replicas", "2").type("text/plain").send("before");
       const tus = { ...auth, "Tus-Resumable": "1.0.0" };
@@ -150,7 +150,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
         ],
       }[door];
       const connection = await begin(client, line ?? "", 14, ...fields);
-      const { secret } = await depot.giveSecret(client.clientId as ClientId);
+      const { secret } = await service.resetSecret(client.clientId as ClientId);
       connection.write('{"replicas":1}');
       assertProblem(await connection.reply(), "unauthenticated");
       const now = { Authorization: basicOf(client.clientId, secret) };
@@ -159,10 +159,10 @@ describe("a secret that is replaced ends what was begun with it", async () => {
     });
 
   test("an upload that is silent is cut off, and so is a download", async () => {
-    const client = await newClient(depot);
+    const client = await newClient(service);
     await http.put("/v1/files/a").set("Authorization", client.basic).send("a file");
     const upload = await begin(client, "PUT /v1/files/b", 10);
-    depot.readScript = async function* (bytes, signal) {
+    service.readScript = async function* (bytes, signal) {
       yield bytes.subarray(0, 1);
       await once(signal, "abort");
     };
@@ -171,24 +171,24 @@ describe("a secret that is replaced ends what was begun with it", async () => {
     await download.until("\r\n\r\na");
     clock.advance(1000);
     assert.equal(upload.socket.readyState, "open");
-    await depot.giveSecret(client.clientId as ClientId);
+    await service.resetSecret(client.clientId as ClientId);
     clock.advance(1000);
     await Promise.all([upload.closed(), download.closed()]);
   });
 
   test("a body that took a second is no client's until a majority knows the secret, whatever this node has applied", async (t) => {
-    const client = await newClient(depot);
-    t.mock.method(depot, "isValid", () => true);
+    const client = await newClient(service);
+    t.mock.method(service, "isValid", () => true);
     const upload = await begin(client, "PUT /v1/files/a", 1);
-    await depot.giveSecret(client.clientId as ClientId);
+    await service.resetSecret(client.clientId as ClientId);
     clock.advance(1000);
     upload.write("a");
     assertProblem(await upload.reply(), "unauthenticated");
   });
 
   test("a client that was served is not looked after any more", async (t) => {
-    const client = await newClient(depot);
-    const looks = t.mock.method(depot, "isValid");
+    const client = await newClient(service);
+    const looks = t.mock.method(service, "isValid");
     const upload = await begin(client, "PUT /v1/files/a", 1);
     clock.advance(1000);
     assert.equal(looks.mock.callCount(), 1);

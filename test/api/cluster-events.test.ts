@@ -15,12 +15,12 @@ const n2 = "n2" as NodeId;
 describe("GET /v1/cluster/events", async () => {
   const clock = new ManualClock();
   const api = await startApi({ clock, limits: { eventStreams: 3 } });
-  const { port, depot, client } = api;
+  const { port, service, client } = api;
   // Tests tell the depot's listeners of more events than a group would bring about.
   const listeners = new Set<(event: ClusterEvent) => void>();
   const fileListeners = new Map<(event: FileEvent) => void, string>();
-  const { clusterEvents, fileEvents } = depot;
-  depot.clusterEvents = (listener) => {
+  const { clusterEvents, fileEvents } = service;
+  service.clusterEvents = (listener) => {
     const end = clusterEvents(listener);
     listeners.add(listener);
     return () => {
@@ -28,7 +28,7 @@ describe("GET /v1/cluster/events", async () => {
       end();
     };
   };
-  depot.fileEvents = (grant, listener) => {
+  service.fileEvents = (grant, listener) => {
     const end = fileEvents(grant, listener);
     fileListeners.set(listener, grant.clientId);
     return () => {
@@ -67,17 +67,17 @@ describe("GET /v1/cluster/events", async () => {
   });
 
   test("ends with the secret that it was opened with: nothing more is told, and soon nothing waits", async () => {
-    const { client: own, secret } = await depot.registerClient(undefined);
+    const { client: own, secret } = await service.registerClient(undefined);
     const basic = `Basic ${Buffer.from(`${own.clientId}:${secret}`).toString("base64")}`;
     const told = await open(basic);
-    await depot.giveSecret(own.clientId);
+    await service.resetSecret(own.clientId);
     tell(1);
     assert.ok(!(await told.until("\r\n0\r\n\r\n")).includes('"down"'));
     await gone();
-    const renewed = await depot.registerClient(undefined);
+    const renewed = await service.registerClient(undefined);
     const quiet = await open(`Basic ${Buffer.from(`${renewed.client.clientId}:${renewed.secret}`).toString("base64")}`);
     const operator = await open();
-    await depot.giveSecret(renewed.client.clientId);
+    await service.resetSecret(renewed.client.clientId);
     clock.advance(1000);
     await quiet.until("\r\n0\r\n\r\n");
     assert.equal(listeners.size, 1, "an operator's goes on");
@@ -133,7 +133,7 @@ describe("GET /v1/cluster/events", async () => {
     const streams = [await open(client.basic), await open(client.basic)];
     const refused = await api.http.get("/v1/cluster/events").set("Authorization", client.basic);
     assertProblem(refused, "too-many-requests");
-    streams.push(await open((await newClient(depot)).basic));
+    streams.push(await open((await newClient(service)).basic));
     for (const _ of [1, 2, 3]) streams.push(await open());
     for (const { socket } of streams) socket.destroy();
     await gone();
@@ -143,7 +143,7 @@ describe("GET /v1/cluster/events", async () => {
 
   test("a client that is gone before it was let in takes no place", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    depot.beforeCredentials = promise;
+    service.beforeCredentials = promise;
     const arrived = once(api.server, "request");
     const connection = await RawConnection.open(port);
     connection.write(request(client.basic));
@@ -151,7 +151,7 @@ describe("GET /v1/cluster/events", async () => {
     connection.socket.destroy();
     await once(socket, "close");
     resolve();
-    await depot.authenticate(client); // behind the same barrier
+    await service.authenticate(client); // behind the same barrier
     await new Promise((next) => setImmediate(next));
     assert.equal(listeners.size, 0);
   });

@@ -21,7 +21,7 @@ function stateOf(cluster: DepotCluster, node: NodeId): string | undefined {
 
 describe("/v1/cluster", async () => {
   const api = await startApi();
-  const { http, cluster, depot } = api;
+  const { http, cluster, service } = api;
   const peer = { host: "10.0.0.4", port: 4104 };
 
   test("GET /v1/cluster tells the membership of each node", async () => {
@@ -141,12 +141,12 @@ describe("/v1/cluster", async () => {
     };
     const status = nodeStatus(id, { match: logIndex(9), applied: logIndex(8), takesBytes: false, scrub, consensus });
     const progress = { matchIndex: logIndex(7), lagEntries: 2, state: "probe", isActive: true } as const;
-    depot.statusScript = (real) => ({
+    service.statusScript = (real) => ({
       ...real,
       nodes: real.nodes.map((node, at) => (at === 0 ? { ...node, status, progress } : { ...node, status: undefined })),
     });
     const { body } = await http.get("/v1/cluster").set(operator);
-    depot.statusScript = undefined;
+    service.statusScript = undefined;
     const [told, silent] = clusterStatus.strict().parse(body).nodes;
     assert.deepEqual(told?.raft, {
       match: 9,
@@ -215,7 +215,7 @@ describe("/v1/cluster", async () => {
   ];
   for (const [what, body, says] of bodies) {
     test(`POST /v1/cluster/nodes with ${what} is an invalid body`, async (t) => {
-      const additions = t.mock.method(depot, "addMember");
+      const additions = t.mock.method(service, "addMember");
       const reply = await http
         .post("/v1/cluster/nodes")
         .set(operator)
@@ -248,7 +248,7 @@ describe("/v1/cluster", async () => {
     ["node-unreachable", add],
   ] as const) {
     test(`what is refused as ${code} says what to do`, async () => {
-      depot.failure = new DepositoError(code, "do this");
+      service.failure = new DepositoError(code, "do this");
       assert.equal(assertProblem(await change().set(operator), code), "do this");
     });
   }

@@ -39,11 +39,11 @@ test("Door: a program that sends a large file in vain learns why, though it send
 });
 
 test("Door: whoever reads a file may pause for ten minutes", async () => {
-  const { server, port, client, depot, http } = await startApi();
+  const { server, port, client, service, http } = await startApi();
   const bytes = Buffer.alloc(32 * 1024 * 1024);
   await http.put("/v1/files/dump").set("Authorization", client.basic).send("x");
-  depot.sizeScript = bytes.length;
-  depot.readScript = async function* () {
+  service.sizeScript = bytes.length;
+  service.readScript = async function* () {
     yield bytes;
   };
   const accepted = once(server, "connection") as Promise<[Socket]>;

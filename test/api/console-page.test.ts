@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
-import { consolePage } from "../../node/console-page.ts";
+import { createConsoleLoader } from "../../node/console-page.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { startApi } from "./support/running-api.ts";
@@ -22,7 +22,7 @@ describe("/console", async () => {
   });
 
   test("without a built page says what to do, and serves it as soon as it is there", async () => {
-    const page = consolePage(join(folder, "later"));
+    const page = createConsoleLoader(join(folder, "later"));
     assert.equal(await page(), undefined);
     const reply = await http.get("/console");
     assert.deepEqual([reply.status, reply.headers["cache-control"]], [503, "no-store"]);
@@ -33,14 +33,14 @@ describe("/console", async () => {
     writeFileSync(join(folder, "index.html"), `<!doctype html><title>console</title>${scriptTag}`);
     writeFileSync(join(folder, "index-4711.js"), script);
     writeFileSync(join(folder, "made-of"), "no part of the page");
-    api.page = await consolePage(folder)();
+    api.page = await createConsoleLoader(folder)();
     assert.deepEqual([...(api.page?.keys() ?? [])].toSorted(), ["index-4711.js", "index.html"]);
   });
 
   test("is read again after it could not be read", async () => {
     const place = join(folder, "busy");
     writeFileSync(place, "no folder");
-    const page = consolePage(place);
+    const page = createConsoleLoader(place);
     await assert.rejects(page());
     rmSync(place);
     mkdirSync(place);

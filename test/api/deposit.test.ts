@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { depositAnswer } from "../../client/wire.ts";
+import { depositResponse } from "../../client/wire.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection } from "./support/raw-http.ts";
@@ -8,7 +8,7 @@ import { newClient, startApi } from "./support/running-api.ts";
 
 describe("PUT /v1/files/{name}", async () => {
   const api = await startApi();
-  const { http, client, depot } = api;
+  const { http, client, service } = api;
   const put = (name: string) => http.put(`/v1/files/${name}`).set("Authorization", client.basic);
 
   test("deposits a new file: 201, outcome created, the record, its ETag and Location", async () => {
@@ -17,7 +17,7 @@ describe("PUT /v1/files/{name}", async () => {
       .set("Deposito-Replicas", "3")
       .send("bytes");
     assert.equal(reply.status, 201);
-    const answer = depositAnswer.strict().parse(reply.body);
+    const answer = depositResponse.strict().parse(reply.body);
     assert.equal(answer.outcome, "created");
     assert.equal(answer.name, "photos/bär one.txt");
     assert.equal(answer.size, 5);
@@ -151,7 +151,7 @@ describe("PUT /v1/files/{name}", async () => {
 
   test("a name of one client is free for another", async () => {
     await put("shared-name").send("mine");
-    const other = await newClient(depot);
+    const other = await newClient(service);
     const reply = await http.put("/v1/files/shared-name").set("Authorization", other.basic).send("theirs");
     assert.equal(reply.body.outcome, "created");
     const mine = await http.get("/v1/files/shared-name").set("Authorization", client.basic).responseType("blob");

@@ -3,13 +3,13 @@ import { EventEmitter, once } from "node:events";
 import type { Server } from "node:http";
 import { connect } from "node:net";
 import { describe, test } from "node:test";
-import { DoorPace } from "../../node/door/door-pace.ts";
+import { EventLoopThrottle } from "../../node/door/door-pace.ts";
 import { startApi } from "./support/running-api.ts";
 
 /** A loop that turns when it is told to, and may bring a connection in each turn. */
 function loop(perTurn: number) {
   let due: (() => void)[] = [];
-  const pace = new DoorPace({ soon: (task) => void due.push(task) }, perTurn);
+  const pace = new EventLoopThrottle({ defer: (task) => void due.push(task) }, perTurn);
   const server = new EventEmitter();
   pace.watch(server as Server);
   const done: number[] = [];
@@ -68,8 +68,8 @@ describe("DoorPace", async () => {
 
   test("a health check that comes behind many lists is answered before the first of them is made", async () => {
     const events: string[] = [];
-    const list = api.depot.list.bind(api.depot);
-    api.depot.list = (request) => {
+    const list = api.service.list.bind(api.service);
+    api.service.list = (request) => {
       events.push("list");
       return list(request);
     };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { everyonesMetrics } from "../../node/door/http/everyones-metrics.ts";
+import { publicMetrics } from "../../node/door/http/everyones-metrics.ts";
 
 test("Metrics for everyone: bytes are rounded down, gauges to two digits, and nothing else changes", () => {
   const exact = `# HELP deposito_blob_bytes Plain bytes
@@ -12,7 +12,7 @@ deposito_http_request_seconds_sum{route="/v1/files/{name}"} 0.9270768910000042
 process_resident_memory_bytes 123456789
 `;
   assert.equal(
-    everyonesMetrics(exact),
+    publicMetrics(exact),
     exact
       .replace("blob_bytes 123456789", "blob_bytes 120000000")
       .replace("82433523712", "82000000000")

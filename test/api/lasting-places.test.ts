@@ -7,11 +7,11 @@ import { startApi } from "./support/running-api.ts";
 
 test("Admission: a deposit that lasts takes one place, also when its credentials are asked for again", async () => {
   const clock = new ManualClock();
-  const api = await startApi({ clock, limits: { requestsUnderWay: 2 } });
+  const api = await startApi({ clock, limits: { requestsInFlight: 2 } });
   const socket = connect(api.port, "127.0.0.1").setEncoding("latin1");
   const begun = new Promise<void>((resolve) => {
-    const deposit = api.depot.deposit.bind(api.depot);
-    api.depot.deposit = (request) => {
+    const deposit = api.service.deposit.bind(api.service);
+    api.service.deposit = (request) => {
       resolve();
       return deposit(request);
     };

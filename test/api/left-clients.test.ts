@@ -8,8 +8,8 @@ describe("API: a client that has left before a node hears of the request gets no
   const api = await startApi();
   const done: string[] = [];
   for (const verb of ["registerClient", "editClient", "moveLeadership", "removeMember"] as const) {
-    const act = api.depot[verb].bind(api.depot) as (...asked: unknown[]) => Promise<never>;
-    api.depot[verb] = (...asked: unknown[]) => {
+    const act = api.service[verb].bind(api.service) as (...asked: unknown[]) => Promise<never>;
+    api.service[verb] = (...asked: unknown[]) => {
       done.push(verb);
       return act(...asked);
     };

@@ -6,12 +6,12 @@ import { fileKey } from "../../node/catalog/keys.ts";
 import { listedFile } from "../../node/catalog/listed-file.ts";
 import { encodeFile } from "../../node/catalog/row-codec.ts";
 import type { FileRecord, MemberRecord } from "../../node/catalog/types.ts";
-import { standingsBy } from "../../node/depot/file-standing.ts";
+import { healthViewOf } from "../../node/depot/file-standing.ts";
 import { lockJson, recordJson } from "../../node/door/http/record-json.ts";
-import { recordList } from "../../node/door/http/record-list.ts";
+import { serializeRecordList } from "../../node/door/http/record-list.ts";
 import { isoTime } from "../../node/door/iso-time.ts";
-import { escapingBy, TextBytes } from "../../node/door/text-bytes.ts";
-import type { Nodes } from "../../node/upkeep/file-state.ts";
+import { createEscaping, DocumentWriter } from "../../node/door/text-bytes.ts";
+import type { ClusterView } from "../../node/upkeep/file-state.ts";
 import { anyFile, anyMembers } from "../catalog/arbitraries.ts";
 
 const anyTime = fc.integer({ min: 0, max: 4 });
@@ -32,7 +32,7 @@ test("Records: a list tells each file as it is told alone", () => {
       fc.array(fc.option(anyScrub, { nil: undefined }), { minLength: 6, maxLength: 6 }),
       (some, members, scrubs) => {
         const nodes = nodesOf(members, scrubs);
-        const standings = standingsBy(nodes);
+        const standings = healthViewOf(nodes);
         const files = some.map(([file, blobId, createdAt, place]): FileRecord => {
           // Most on members, and many on the same.
           const holders = file.holders.flatMap((holder, at) => {
@@ -45,10 +45,10 @@ test("Records: a list tells each file as it is told alone", () => {
         const listed = files.map((file) =>
           listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) }),
         );
-        const depot = { standing: (file: FileRecord) => standings.of(file) };
+        const service = { health: (file: FileRecord) => standings.of(file) };
         assert.equal(
-          recordList(listed, standings, { next: null }).toString(),
-          JSON.stringify({ records: files.map((file) => recordJson(depot, file)), next: null }),
+          serializeRecordList(listed, standings, { next: null }).toString(),
+          JSON.stringify({ records: files.map((file) => recordJson(service, file)), next: null }),
         );
       },
     ),
@@ -59,18 +59,18 @@ test("Documents as bytes: numbers and times are written as everywhere else", () 
   const anyMs = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 8.64e15 }));
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.array(anyMs), (number, times) => {
-      const json = new TextBytes(1, escapingBy(/./, String));
-      json.whole(number);
+      const json = new DocumentWriter(1, createEscaping(/./, String));
+      json.integer(number);
       for (const time of times) json.time(time);
       assert.equal(json.written.toString(), `${number}${times.map(isoTime).join("")}`);
     }),
   );
 });
 
-function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): Nodes {
+function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): ClusterView {
   const known = new Map(members.map(({ id }, at) => [id, scrubs[at]]));
-  const heard = (node: NodeId) => ({ status: { scrub: known.get(node), takesBytes: true } }) as never;
-  return { members, heard, isSilent: () => false };
+  const gossipOf = (node: NodeId) => ({ status: { scrub: known.get(node), takesBytes: true } }) as never;
+  return { members, gossipOf, isSilent: () => false };
 }
 
 test("Records: a locked file says until when", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { editPlan, fileRecord, recordPage } from "../../client/wire.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { minFreeBytes } from "../support/depot-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
@@ -10,7 +10,7 @@ import { head, noConnections, RawConnection } from "./support/raw-http.ts";
 import { newClient, startApi, type TestClient } from "./support/running-api.ts";
 
 describe("records", async () => {
-  const { http, client, cluster, depot } = await startApi();
+  const { http, client, cluster, service } = await startApi();
   const auth = { Authorization: client.basic };
   const put = (name: string) => http.put(`/v1/files/${name}`).set(auth).send(name);
 
@@ -31,8 +31,8 @@ describe("records", async () => {
     const own = { Authorization: slow.client.basic };
     await slow.http.put("/v1/files/large").set(own).send("large");
     const [begun, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-    const { verify } = slow.depot;
-    slow.depot.verify = async (...asked) => {
+    const { verify } = slow.service;
+    slow.service.verify = async (...asked) => {
       begun.resolve();
       await read.promise;
       return verify(...asked);
@@ -51,13 +51,13 @@ describe("records", async () => {
 
   test("of many that one client asks for with verify=true few are read at once, and another's is not behind them", async () => {
     const busy = await startApi();
-    const ben = await newClient(busy.depot);
+    const ben = await newClient(busy.service);
     for (const { basic } of [busy.client, ben])
       await busy.http.put("/v1/files/a").set("Authorization", basic).send(basic);
     const begun: string[] = [];
     const [isBensTurn, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-    const { verify } = busy.depot;
-    busy.depot.verify = async (record, signal) => {
+    const { verify } = busy.service;
+    busy.service.verify = async (record, signal) => {
       begun.push(record.clientId);
       if (record.clientId === ben.clientId) isBensTurn.resolve();
       await read.promise;
@@ -160,8 +160,8 @@ describe("records", async () => {
   });
 
   test("Prefer: wait=N on PUT and PATCH answers the record as it stands then, and says what was granted", async (t) => {
-    const { whenReplicated } = depot;
-    const waits = t.mock.method(depot, "whenReplicated");
+    const { whenReplicated } = service;
+    const waits = t.mock.method(service, "whenReplicated");
     const put = await http.put("/v1/files/waited").set(auth).set("Prefer", "wait=3").send("waited");
     assert.equal(put.headers["preference-applied"], "wait=3");
     // No node makes the third replica: another change ends the wait.
@@ -190,9 +190,9 @@ describe("records", async () => {
 
   test("a client that is gone is not waited for", async (t) => {
     await put("left");
-    const { whenReplicated } = depot;
+    const { whenReplicated } = service;
     const begun = Promise.withResolvers<{ readonly wait: Promise<unknown>; readonly signal: AbortSignal }>();
-    t.mock.method(depot, "whenReplicated", (...asked: Parameters<Depot["whenReplicated"]>) => {
+    t.mock.method(service, "whenReplicated", (...asked: Parameters<Service["whenReplicated"]>) => {
       const wait = whenReplicated(...asked);
       begun.resolve({ wait, signal: asked[1].signal });
       return wait;
@@ -216,12 +216,12 @@ describe("records", async () => {
 
   test("a foreign name and a missing one look the same", async () => {
     await put("private");
-    const otherClient = { Authorization: (await newClient(depot)).basic };
+    const otherClient = { Authorization: (await newClient(service)).basic };
     for (const path of ["/v1/files/private", "/v1/records/private"]) {
       const foreign = await http.get(path).set(otherClient).set("X-Request-Id", "same");
       const missing = await http
         .get(path)
-        .set({ Authorization: (await newClient(depot)).basic })
+        .set({ Authorization: (await newClient(service)).basic })
         .set("X-Request-Id", "same");
       assertProblem(foreign, "file-not-found");
       assert.equal(foreign.text, missing.text);
@@ -230,7 +230,7 @@ describe("records", async () => {
   });
 
   test("the list is in the order of UTF-8 bytes, grouped by the delimiter, and pages go on where the last one ended", async () => {
-    const lister = { Authorization: (await newClient(depot)).basic };
+    const lister = { Authorization: (await newClient(service)).basic };
     for (const name of ["b", "a/1", "a/2", "%C3%A9", "%F0%9F%98%80", "%EF%BC%A1"]) {
       await http.put(`/v1/files/${name}`).set(lister).send("x");
     }
@@ -247,7 +247,7 @@ describe("records", async () => {
   });
 
   test("one page has 100 records unless asked otherwise, 1000 at most", async () => {
-    const lister = { Authorization: (await newClient(depot)).basic };
+    const lister = { Authorization: (await newClient(service)).basic };
     await Promise.all(Array.from({ length: 102 }, (_, at) => http.put(`/v1/files/${at}`).set(lister)));
     const usual = await http.get("/v1/records").set(lister);
     assert.equal(usual.body.records.length, 100);
@@ -257,13 +257,13 @@ describe("records", async () => {
 });
 
 describe("many pages of records asked for at once", async () => {
-  const { port, server, depot, client, http } = await startApi();
+  const { port, server, service, client, http } = await startApi();
 
   test("few are made at a time, and none for a client that has left", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const list = depot.list.bind(depot);
+    const list = service.list.bind(service);
     let begun = 0;
-    depot.list = async (request) => {
+    service.list = async (request) => {
       begun += 1;
       await promise;
       return list(request);

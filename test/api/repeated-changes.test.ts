@@ -8,7 +8,7 @@ import { DepotCluster } from "../support/depot-cluster.ts";
 
 const cluster = await DepotCluster.start({ nodes: 3 });
 const [first, second] = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
-await cluster.node(0).depot.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
+await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
 
 /** Sends one request twice, and does something in between. Returns the JSON of both answers. */
 async function twice(method: string, path: string, json: unknown, between: () => Promise<unknown>, more = {}) {
@@ -89,9 +89,9 @@ test("Repeated requests: rules, and what is public, are as another program has s
 });
 
 test("Repeated requests: a client is as another operator has changed it since", async () => {
-  const { depot } = cluster.node(2);
-  const { clientId } = (await depot.registerClient("guest")).client;
-  const enable = () => depot.editClient(clientId, { isDisabled: false });
+  const { service } = cluster.node(2);
+  const { clientId } = (await service.registerClient("guest")).client;
+  const enable = () => service.editClient(clientId, { isDisabled: false });
   const authorization = `Bearer ${operatorToken}`;
   const answers = await twice("PATCH", `/v1/clients/${clientId}`, { disabled: true }, enable, { authorization });
   assert.deepEqual(

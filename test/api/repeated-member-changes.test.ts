@@ -15,12 +15,12 @@ async function openGroup(t: TestContext) {
   const cluster = await DepotCluster.start({ nodes: 3 }, t);
   const doors = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
   const endpoints = doors.map(({ port }) => `http://127.0.0.1:${port}`);
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const blank = blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", api: peer, peer });
   cluster.onHello = () => blank;
   const memberOf = (node: NodeId) => replication.members().find(({ id }) => id === node);
   return {
-    depot,
+    service,
     endpoints,
     stateOf: (node: NodeId) => memberOf(node)?.state,
     /** What the leader does when a removal is complete. */
@@ -45,34 +45,34 @@ async function openGroup(t: TestContext) {
 }
 
 test("Repeated requests: a node is drained, or not, as another operator has said since", async (t) => {
-  const { depot, losing, stateOf } = await openGroup(t);
-  await losing(() => depot.drainMember(n3, { cancel: true })).drain(n3);
+  const { service, losing, stateOf } = await openGroup(t);
+  await losing(() => service.drainMember(n3, { cancel: true })).drain(n3);
   assert.equal(stateOf(n3), "member");
-  await losing(() => depot.drainMember(n3, { cancel: false })).cancelDrain(n3);
+  await losing(() => service.drainMember(n3, { cancel: false })).cancelDrain(n3);
   assert.equal(stateOf(n3), "draining");
 });
 
 test("Repeated requests: a node that was removed, and added again since, stays", async (t) => {
-  const { depot, losing, stateOf, forget } = await openGroup(t);
-  await depot.addMember(n4, peer);
-  const addAgain = () => forget(n4).then(() => depot.addMember(n4, peer));
+  const { service, losing, stateOf, forget } = await openGroup(t);
+  await service.addMember(n4, peer);
+  const addAgain = () => forget(n4).then(() => service.addMember(n4, peer));
   await losing(addAgain).removeNode(n4, { acceptDataLoss: true });
   assert.equal(stateOf(n4), "member");
   assert.equal((await losing(() => forget(n4)).removeNode(n4)).membership, "removed");
 });
 
 test("Repeated requests: a node that was added, and removed since, does not come back", async (t) => {
-  const { depot, losing, stateOf, forget } = await openGroup(t);
-  const remove = () => depot.removeMember(n4, { acceptLoss: false }).then(() => forget(n4));
+  const { service, losing, stateOf, forget } = await openGroup(t);
+  const remove = () => service.removeMember(n4, { acceptLoss: false }).then(() => forget(n4));
   await losing(remove).addNode({ id: n4, peer });
   assert.equal(stateOf(n4), undefined);
 });
 
 test("Repeated requests: a change of the group that was refused is decided anew", async (t) => {
-  const { depot, losing, stateOf } = await openGroup(t);
-  for (const node of [n1, n2]) await depot.drainMember(node, { cancel: false });
+  const { service, losing, stateOf } = await openGroup(t);
+  for (const node of [n1, n2]) await service.drainMember(node, { cancel: false });
   await assert.rejects(losing(async () => undefined).drain(n3), { slug: "node-busy" });
-  await losing(() => depot.drainMember(n1, { cancel: true })).drain(n3);
+  await losing(() => service.drainMember(n1, { cancel: true })).drain(n3);
   assert.equal(stateOf(n3), "draining");
 });
 

@@ -246,7 +246,7 @@ describe("a retrieval that goes wrong", async () => {
   const request = head("GET /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`);
 
   test("before the first byte it is answered with a problem document", async () => {
-    api.depot.readScript = failing(0);
+    api.service.readScript = failing(0);
     assertProblem(await api.http.get("/v1/files/a").set("Authorization", api.client.basic), "not-enough-nodes");
   });
 
@@ -264,7 +264,7 @@ describe("a retrieval that goes wrong", async () => {
   });
 
   test("in the middle the connection breaks: the reply never looks complete", async () => {
-    api.depot.readScript = failing(70_000);
+    api.service.readScript = failing(70_000);
     const connection = await RawConnection.open(api.port);
     connection.write(request);
     const received = await connection.closed();
@@ -275,7 +275,7 @@ describe("a retrieval that goes wrong", async () => {
   });
 
   test("a replica that ends early is a bug: the connection breaks and the process is asked to end", async () => {
-    api.depot.readScript = async function* (whole) {
+    api.service.readScript = async function* (whole) {
       yield whole.subarray(0, 70_000);
     };
     const connection = await RawConnection.open(api.port);
@@ -286,7 +286,7 @@ describe("a retrieval that goes wrong", async () => {
 
   test("reading stops when the client goes away", async () => {
     const { promise: stopped, resolve } = Promise.withResolvers<void>();
-    api.depot.readScript = async function* (whole, signal) {
+    api.service.readScript = async function* (whole, signal) {
       yield whole.subarray(0, 10);
       await once(signal, "abort");
       resolve();
@@ -300,11 +300,11 @@ describe("a retrieval that goes wrong", async () => {
   });
 
   test("nginx passes on a long file as it comes: it would pause for too long with what a slow client has not taken", async () => {
-    const { depot, port } = api;
+    const { service, port } = api;
     const said = [];
     for (const sizeBytes of [2 ** 30, 2 ** 30 + 1]) {
-      depot.sizeScript = sizeBytes;
-      depot.readScript = async function* (whole, signal) {
+      service.sizeScript = sizeBytes;
+      service.readScript = async function* (whole, signal) {
         yield whole;
         await once(signal, "abort");
       };
@@ -320,8 +320,8 @@ describe("a retrieval that goes wrong", async () => {
     let handedOut = 0;
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const endless = Buffer.alloc(8 * 1024 * 1024);
-    api.depot.sizeScript = 4 * endless.length;
-    api.depot.readScript = async function* () {
+    api.service.sizeScript = 4 * endless.length;
+    api.service.readScript = async function* () {
       try {
         for (let chunk = 0; chunk < 4; chunk++) {
           handedOut++;
@@ -340,9 +340,9 @@ describe("a retrieval that goes wrong", async () => {
   });
 
   test("a retrieval that waits behind another request is not taken for one whose client reads nothing", async () => {
-    api.depot.readScript = undefined;
+    api.service.readScript = undefined;
     const { promise, resolve } = Promise.withResolvers<void>();
-    api.depot.beforeDecision = promise;
+    api.service.beforeDecision = promise;
     const connection = await RawConnection.open(api.port);
     connection.write(
       head("PUT /v1/files/b HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 0"),
@@ -368,8 +368,8 @@ test("the next chunk is asked for when all of the former has left: both may lie 
   const chunkBytes = 8 * 1024 * 1024;
   const deposited = Buffer.concat([1, 2, 3].map((value) => Buffer.alloc(chunkBytes, value)));
   await api.http.put("/v1/files/reused").set("Authorization", api.client.basic).send("x");
-  api.depot.sizeScript = deposited.length;
-  api.depot.readScript = async function* () {
+  api.service.sizeScript = deposited.length;
+  api.service.readScript = async function* () {
     const buffer = Buffer.alloc(chunkBytes);
     for (let at = 0; at < deposited.length; at += chunkBytes) {
       deposited.copy(buffer, 0, at);
@@ -386,8 +386,8 @@ test("a client that reads slowly, but goes on, gets the whole file, however long
   const [first, second] = [Buffer.alloc(16 * 1024 * 1024), Buffer.alloc(4 * 1024 * 1024)];
   const sizeBytes = first.length + second.length;
   await api.http.put("/v1/files/long").set("Authorization", api.client.basic).send("x");
-  api.depot.sizeScript = sizeBytes;
-  api.depot.readScript = async function* () {
+  api.service.sizeScript = sizeBytes;
+  api.service.readScript = async function* () {
     yield first;
     yield second;
   };

@@ -5,10 +5,10 @@ import { assertProblem } from "./support/problem-assertions.ts";
 import { startApi } from "./support/running-api.ts";
 
 const clock = new ManualClock();
-const { http, client, cluster, depot } = await startApi({ clock });
+const { http, client, cluster, service } = await startApi({ clock });
 const authorization = { Authorization: client.basic };
-const grant = await depot.authenticate(client);
-await depot.rules.set(grant, "b/", { s3Versions: "enabled" });
+const grant = await service.authenticate(client);
+await service.rules.set(grant, "b/", { s3Versions: "enabled" });
 const put = (name: string) => http.put(`/v1/files/${name}`).set(authorization).send("bytes");
 const slowCopy = () => {
   cluster.onCall = ({ type }) => {
@@ -31,8 +31,8 @@ test("Move of an S3 version: a slow copy keeps the response alive with white spa
 
 test("Move: where nothing is copied, a late refusal keeps its status", async (t) => {
   for (const name of ["plain", "taken"]) await put(name);
-  const { edit } = depot;
-  t.mock.method(depot, "edit", async (request: Parameters<typeof edit>[0]) => {
+  const { edit } = service;
+  t.mock.method(service, "edit", async (request: Parameters<typeof edit>[0]) => {
     await Promise.resolve();
     clock.advance(1000);
     return await edit(request);

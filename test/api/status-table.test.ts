@@ -40,7 +40,7 @@ describe("the status table", async () => {
     logged.push(`${facts.requestId} ${facts.err.stack}`),
   );
   const api = await startApi({ logger, isMadeUp: true });
-  const { http, client, depot } = api;
+  const { http, client, service } = api;
   const auth = { Authorization: client.basic };
 
   test("has exactly the contract's slugs, each with the contract's status", () => {
@@ -52,7 +52,7 @@ describe("the status table", async () => {
 
   for (const code of problemCodes.filter((each) => each !== "internal-error")) {
     test(`${code} from the depot is answered ${problems[code].status} with its detail`, async () => {
-      depot.failure = new DepositoError(code, "what happened", { cause: new Error("inner") });
+      service.failure = new DepositoError(code, "what happened", { cause: new Error("inner") });
       const reply = await http.get("/v1/records/a").set(auth);
       assert.equal(assertProblem(reply, code), "what happened");
     });
@@ -69,7 +69,7 @@ describe("the status table", async () => {
 
   for (const code of ["no-quorum", "not-enough-nodes", "node-unreachable"] as const) {
     test(`${code} says when to try again`, async () => {
-      depot.failure = new DepositoError(code, "gone");
+      service.failure = new DepositoError(code, "gone");
       const reply = await http.put("/v1/files/a").set(auth).send("body");
       assertProblem(reply, code);
       assert.match(reply.headers["retry-after"] ?? "", /^[1-9]\d*$/);
@@ -85,7 +85,7 @@ describe("the status table", async () => {
   for (const [title, error, fatal] of bugs) {
     test(`${title} is 500 with only the request id; the log has the rest${fatal ? ", and the process must end" : ""}`, async () => {
       const before = api.fatal.length;
-      depot.failure = error;
+      service.failure = error;
       const reply = await http.get("/v1/records/a").set(auth).set("X-Request-Id", "bug-1");
       assert.equal(assertProblem(reply, "internal-error"), "request bug-1");
       assert.ok(logged.at(-1)?.startsWith("bug-1 ") && logged.at(-1)?.includes(error.message));

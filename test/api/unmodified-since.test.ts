@@ -5,7 +5,7 @@ import { assertProblem } from "./support/problem-assertions.ts";
 import { startApi } from "./support/running-api.ts";
 
 const clock = new ManualClock();
-const { http, client, depot } = await startApi({ clock });
+const { http, client, service } = await startApi({ clock });
 const file = (verb: "get" | "put" | "delete", name: string) =>
   http[verb](`/v1/files/${name}`).set("Authorization", client.basic);
 const patch = (name: string) => http.patch(`/v1/records/${name}`).set("Authorization", client.basic);
@@ -47,17 +47,17 @@ test("If-Unmodified-Since: a newer file is neither replaced, edited nor deleted"
 
 test("If-Unmodified-Since: what comes in between is seen in the log, a file where there was none too", async () => {
   const seen = await dateOf("between");
-  const record = depot.record.bind(depot);
-  depot.record = async (clientId, name) => {
-    depot.record = record;
+  const record = service.record.bind(service);
+  service.record = async (clientId, name) => {
+    service.record = record;
     const found = await record(clientId, name).catch((error: unknown) => error);
     await file("put", name).send("in between");
     if (found instanceof Error) throw found;
     return found as Awaited<ReturnType<typeof record>>;
   };
-  const { record: interrupted } = depot;
+  const { record: interrupted } = service;
   assertProblem(await file("put", "between").set(seen).send("third"), "precondition-failed");
-  depot.record = interrupted;
+  service.record = interrupted;
   assertProblem(await file("put", "nothing").set(seen).send("third"), "precondition-failed");
 });
 

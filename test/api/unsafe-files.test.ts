@@ -9,8 +9,8 @@ import { assertProblem } from "./support/problem-assertions.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
 
 describe("files that are not safe", async () => {
-  const { http, client, cluster, depot } = await startApi();
-  const other = await newClient(depot);
+  const { http, client, cluster, service } = await startApi();
+  const other = await newClient(service);
   const operator = `Bearer ${adminToken}`;
   for (const [{ clientId }, name] of [
     [client, parseFileName("secret plans")],
@@ -18,16 +18,16 @@ describe("files that are not safe", async () => {
     [other, parseFileName("love letter")],
     [other, hiddenName("s3/parts/upload/00001")],
   ] as const) {
-    const { record } = await depot.deposit({
+    const { record } = await service.deposit({
       grant: grantTo({ clientId: clientId as ClientId }),
       name,
       body: chunksOf(Buffer.from(name)),
       declaredBytes: undefined,
       declaredSha256: undefined,
-      terms: {},
+      metadata: {},
       preconditions: noPreconditions,
-      bodyAwaited: false,
-      wantBody: () => undefined,
+      expectsContinue: false,
+      requestBody: () => undefined,
     });
     await cluster.lose(record);
   }

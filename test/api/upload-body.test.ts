@@ -23,7 +23,7 @@ class ManualClock implements Clock {
     this.armed.add(task);
     return () => this.armed.delete(task);
   }
-  soon(task: () => void): void {
+  defer(task: () => void): void {
     setImmediate(task);
   }
 }
@@ -141,7 +141,7 @@ describe("an upload's body", async () => {
     clock.nowMs += 5;
     connection.write("def");
     await second;
-    assert.equal(body.awaitedMs, 75);
+    assert.equal(body.clientWaitMs, 75);
   });
 
   test("a reader that does not read stops the socket: only a bounded part is taken into memory", async () => {

@@ -17,7 +17,7 @@ const partType = "application/offset+octet-stream";
 
 describe("/v1/uploads", async () => {
   const api = await startApi({ maxFileBytes: 10_000_000 });
-  const { http, client, cluster, depot } = api;
+  const { http, client, cluster, service } = api;
   const url = `http://127.0.0.1:${api.port}`;
 
   const begin = (sizeBytes: number, metadata: Record<string, string>, by: TestClient = client) =>
@@ -66,12 +66,12 @@ describe("/v1/uploads", async () => {
     const answers: string[] = [];
     const refusals = ["no-quorum", "too-many-requests", "no-quorum"] as const;
     let refused = 0;
-    const { uploads } = depot;
-    depot.uploads = {
+    const { uploads } = service;
+    service.uploads = {
       ...uploads,
-      look: async (grant, uploadId) => {
+      status: async (grant, uploadId) => {
         const code = refused === 0 ? undefined : refusals[refused - 1];
-        if (code === undefined) return uploads.look(grant, uploadId);
+        if (code === undefined) return uploads.status(grant, uploadId);
         refused += 1;
         throw new DepositoError(code, "the node is starting");
       },
@@ -91,7 +91,7 @@ describe("/v1/uploads", async () => {
         onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
       });
     } finally {
-      depot.uploads = uploads;
+      service.uploads = uploads;
     }
     assert.equal(answers.filter((answer) => answer.startsWith("POST")).length, 1, answers.join(", "));
     assert.equal(answers.filter((answer) => answer === "HEAD 423").length, 3, answers.join(", "));
@@ -103,9 +103,9 @@ describe("/v1/uploads", async () => {
     const bytes = randomBytes(2_000_000);
     const answers: string[] = [];
     const through = await openPausingPort(slow.port, 1_000_000);
-    const { uploads } = slow.depot;
+    const { uploads } = slow.service;
     let refused = false;
-    slow.depot.uploads = {
+    slow.service.uploads = {
       ...uploads,
       append: async (grant, uploadId, part) => {
         if (part.offset === 0 || refused) return uploads.append(grant, uploadId, part);
@@ -124,13 +124,13 @@ describe("/v1/uploads", async () => {
   });
 
   test("tus-js-client begins anew by itself when the node that had its upload is lost", async () => {
-    const { uploads } = depot;
+    const { uploads } = service;
     const answers: string[] = [];
     let lost: string | undefined;
-    depot.uploads = {
+    service.uploads = {
       ...uploads,
-      look: async (grant, uploadId) => {
-        if (uploadId !== lost) return uploads.look(grant, uploadId);
+      status: async (grant, uploadId) => {
+        if (uploadId !== lost) return uploads.status(grant, uploadId);
         const cause = new DepositoError("peer-unreachable", "no answer");
         throw new DepositoError("upload-not-found", "its node is away: begin it anew", { cause });
       },
@@ -150,7 +150,7 @@ describe("/v1/uploads", async () => {
         onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
       });
     } finally {
-      depot.uploads = uploads;
+      service.uploads = uploads;
     }
     const anew = ["PATCH 409", "HEAD 404", "POST 201", "PATCH 204", "PATCH 204"];
     assert.deepEqual(answers, ["POST 201", "PATCH 204", ...anew]);
@@ -160,7 +160,7 @@ describe("/v1/uploads", async () => {
   test("a question about an upload whose node is down waits for it; the library is answered at once", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
-    const { uploads } = slow.depot;
+    const { uploads } = slow.service;
     const ask = { ...tus, Authorization: slow.client.basic };
     const metadata = encoded({ name: "waits" });
     const begun = await slow.http
@@ -169,13 +169,13 @@ describe("/v1/uploads", async () => {
     const upload = String(begun.headers["location"]);
     let looks = 0;
     let isBackAfter = 10;
-    slow.depot.uploads = {
+    slow.service.uploads = {
       ...uploads,
-      look: async (grant, uploadId) => {
+      status: async (grant, uploadId) => {
         looks += 1;
         // The clock goes on once the answer is awaited.
         setImmediate(() => setImmediate(() => clock.advance(1000)));
-        if (looks > isBackAfter) return uploads.look(grant, uploadId);
+        if (looks > isBackAfter) return uploads.status(grant, uploadId);
         throw new DepositoError("upload-unreachable", "its node cannot be reached");
       },
     };
@@ -191,7 +191,7 @@ describe("/v1/uploads", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
     const decided = Promise.withResolvers<void>();
-    slow.depot.beforeDecision = decided.promise;
+    slow.service.beforeDecision = decided.promise;
     const bytes = randomBytes(100_000);
     const offsets: string[] = [];
     let isDone = false;
@@ -330,7 +330,7 @@ describe("/v1/uploads", async () => {
   });
 
   test("another client's upload is as one that never was, whatever is asked", async () => {
-    const otherClient = await newClient(depot);
+    const otherClient = await newClient(service);
     const upload = await begun(10, { name: "private" });
     const missing = upload.replace(/[0-9a-f]{12}$/, "000000000000");
     for (const ask of [
@@ -353,14 +353,14 @@ describe("/v1/uploads", async () => {
     const sockets: Socket[] = [];
     slow.server.on("connection", (socket) => sockets.push(socket));
     const [taken, written] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-    const { uploads } = slow.depot;
-    slow.depot.uploads = {
+    const { uploads } = slow.service;
+    slow.service.uploads = {
       ...uploads,
       append: async (grant, uploadId, part) => {
         await part.bytes[Symbol.asyncIterator]().next();
         taken.resolve();
         await written.promise;
-        return uploads.look(grant, uploadId);
+        return uploads.status(grant, uploadId);
       },
     };
     const sending = fetch(`http://127.0.0.1:${slow.port}/v1/uploads`, {
@@ -467,13 +467,13 @@ describe("/v1/uploads", async () => {
     const reply = await begin(10_000_001, { name: "large" });
     assert.match(assertProblem(reply, "file-too-large"), /10000000 bytes/);
     const upload = await begun(4, { name: "broken" });
-    const { uploads } = api.depot;
-    api.depot.uploads = {
+    const { uploads } = api.service;
+    api.service.uploads = {
       ...uploads,
       append: () => Promise.reject(new DOMException("left", "AbortError")),
     };
     await assert.rejects(part(upload, 0, "four"), { code: "ECONNRESET" });
-    api.depot.uploads = uploads;
+    api.service.uploads = uploads;
   });
 
   test("a part without its offset or type, and one beyond the size, are refused", async () => {

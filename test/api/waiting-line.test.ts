@@ -4,18 +4,18 @@ import { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { hasCode } from "../../node/base/errors.ts";
 import { newClientId } from "../../node/base/ids.ts";
-import { SharedPlaces } from "../../node/base/shared-places.ts";
-import { WaitingLine } from "../../node/door/waiting-line.ts";
+import { FairSharePool } from "../../node/base/shared-places.ts";
+import { RequestQueue } from "../../node/door/waiting-line.ts";
 
 const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 
 /** Lets requests enter, and notes what became of them. */
-function lineOf(options: { readonly atOnce: number; readonly waiting: number }) {
-  const line = new WaitingLine(options);
+function lineOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
+  const line = new RequestQueue(options);
   const ends: string[] = [];
   const come = (name: string, client = ann): (() => Promise<void>) => {
     const response = new ServerResponse(new IncomingMessage(new Socket()));
-    line.enter(client, response).then(
+    line.acquire(client, response).then(
       () => ends.push(name),
       (error: unknown) => ends.push(`${name}: ${hasCode(error, "too-many-requests") ? "refused" : "gone"}`),
     );
@@ -34,22 +34,22 @@ function settled(): Promise<void> {
 
 describe("SharedPlaces", () => {
   test("one owner takes half of them, and there is one left for the next, however many owners want all they can get", () => {
-    const places = new SharedPlaces(16);
+    const places = new FairSharePool(16);
     const takeAll = (owner: string): number => {
       let taken = 0;
-      while (places.take(owner)) taken += 1;
+      while (places.tryAcquire(owner)) taken += 1;
       return taken;
     };
     assert.deepEqual(["a", "b", "c", "d"].map(takeAll), [8, 4, 2, 1]);
-    places.leave("a");
-    places.leave("a");
+    places.release("a");
+    places.release("a");
     assert.deepEqual(["a", "d", "e"].map(takeAll), [0, 1, 1]);
   });
 });
 
 describe("WaitingLine", () => {
   test("so many are answered at once, and the next begins when an answer has left", async () => {
-    const { come, ends } = lineOf({ atOnce: 1, waiting: 8 });
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
     const first = come("first");
     const second = come("second");
     come("third");
@@ -62,7 +62,7 @@ describe("WaitingLine", () => {
   });
 
   test("a request that leaves the line is told so at once, and takes no other's turn", async () => {
-    const { come, ends } = lineOf({ atOnce: 1, waiting: 8 });
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
     const first = come("first");
     const second = come("second");
     come("third");
@@ -72,7 +72,7 @@ describe("WaitingLine", () => {
   });
 
   test("a client with its share waits, and others do not wait behind it", async () => {
-    const { come, ends } = lineOf({ atOnce: 4, waiting: 8 });
+    const { come, ends } = lineOf({ concurrency: 4, maxQueued: 8 });
     const first = come("a1");
     for (const name of ["a2", "a3", "a4"]) come(name);
     come("b1", ben);
@@ -83,7 +83,7 @@ describe("WaitingLine", () => {
   });
 
   test("no client fills the line: it is refused while others may still wait", async () => {
-    const { come, ends } = lineOf({ atOnce: 1, waiting: 4 });
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 4 });
     for (const name of ["a1", "a2", "a3", "a4"]) come(name);
     const waiting = come("b1", ben);
     come("e1", eve);

@@ -9,14 +9,14 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
 import { defaultApiLimits } from "../../node/door/context.ts";
-import { createWaitingRoom } from "../../node/door/http/waiting-room.ts";
+import { createStartupServer } from "../../node/door/http/waiting-room.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
 import { adminToken } from "./support/running-api.ts";
 
 describe("the waiting room", async () => {
   const fatal: unknown[] = [];
-  const server = createWaitingRoom({
+  const server = createStartupServer({
     self: "n1" as NodeId,
     config: { adminToken, registration: "open", metrics: "admin", limits: { maxFileBytes: 1, uploadIdleMs: 1 } },
     metrics: createMetrics(),

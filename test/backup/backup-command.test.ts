@@ -24,7 +24,7 @@ import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { DigestAccumulator } from "../../node/catalog/digest.ts";
-import { isOfFirstFormat } from "../../node/catalog/first-format.ts";
+import { isFirstFormat } from "../../node/catalog/first-format.ts";
 import { levelKey } from "../../node/catalog/keys.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { metaWrite } from "../../node/catalog/meta.ts";
@@ -46,17 +46,17 @@ async function choosing(t: TestContext, answer: RequestListener): Promise<Backup
   const server = createServer(answer);
   const api = { host: "127.0.0.1", port: await listenOnFreePort(server) };
   const peer = { host: "127.0.0.1", port: 1 };
-  const own = { id: "n1" as NodeId, role: "voter", zone: "a", dataDir: join(folder, "n1"), api, peer } as const;
-  return { own, adminToken: "the token", out: join(folder, "a.backup"), offline: false, logger: silentLogger };
+  const self = { id: "n1" as NodeId, role: "voter", zone: "a", dataDir: join(folder, "n1"), api, peer } as const;
+  return { self, adminToken: "the token", out: join(folder, "a.backup"), offline: false, logger: silentLogger };
 }
 
 const filesOf = ({ out }: BackupOptions) => readdirSync(join(out, "..")).filter((name) => name.startsWith("a.backup"));
 
 /** A configuration of the one node. */
-function configOf({ own, out }: BackupOptions): string {
+function configOf({ self, out }: BackupOptions): string {
   const path = join(out, "..", "cluster.json");
   const secrets = { secret: "s".repeat(16), adminToken: "t".repeat(16) };
-  writeFileSync(path, JSON.stringify({ cluster: "c", ...secrets, nodes: [own] }));
+  writeFileSync(path, JSON.stringify({ cluster: "c", ...secrets, nodes: [self] }));
   return path;
 }
 
@@ -168,8 +168,8 @@ describe("saving a backup", () => {
 
   test("of a node that does not run says how to do it without", async (t) => {
     const options = await choosing(t, () => undefined);
-    const own = { ...options.own, api: { host: "::1", port: 1 } };
-    await assert.rejects(saveBackup({ ...options, own }), fails("peer-unreachable", /does not run.*--offline/));
+    const self = { ...options.self, api: { host: "::1", port: 1 } };
+    await assert.rejects(saveBackup({ ...options, self }), fails("peer-unreachable", /does not run.*--offline/));
     assert.equal(existsSync(options.out), false);
   });
 
@@ -206,16 +206,16 @@ describe("saving a backup from a directory", () => {
   test("that belongs to no group, or has lost its catalog, says so", async (t) => {
     const options = { ...(await choosing(t, () => undefined)), offline: true };
     await assert.rejects(saveBackup(options), fails("data-directory-foreign", /no metadata/));
-    await (await openNodeDirectory(options.own.dataDir, groupOf("n1"), options.own.id)).close();
+    await (await openNodeDirectory(options.self.dataDir, groupOf("n1"), options.self.id)).close();
     assert.equal((await saveBackup(options)).header.applied.index, 1);
-    await (await openNodeDirectory(options.own.dataDir, groupOf("n1"), options.own.id)).close();
-    writeFileSync(join(levelFolder(options.own.dataDir, "catalog"), "CURRENT"), "");
+    await (await openNodeDirectory(options.self.dataDir, groupOf("n1"), options.self.id)).close();
+    writeFileSync(join(levelFolder(options.self.dataDir, "catalog"), "CURRENT"), "");
     await assert.rejects(saveBackup(options), fails("no-catalog", /another node/));
   });
 
   test("of the first release leaves it as it is: that release opens it again", async (t) => {
     const options = { ...(await choosing(t, () => undefined)), offline: true };
-    const { dataDir, id } = options.own;
+    const { dataDir, id } = options.self;
     const folders = () => readdirSync(dataDir).filter((name) => name.startsWith("catalog-"));
     const openCatalog = async (use: (stores: OpenedStores, catalog: CatalogStore) => Promise<void>) => {
       const directory = await openNodeDirectory(dataDir, groupOf("n1"), id);
@@ -236,16 +236,16 @@ describe("saving a backup from a directory", () => {
     assert.deepEqual(folders(), former);
     // To that release a field that it does not know is damage.
     for (const slot of slotsOf(hardState)) assert.ok(decodeSlot(slot) !== undefined && !slot.includes("refused"));
-    await openCatalog(async (_, catalog) => assert.ok(isOfFirstFormat(catalog)));
+    await openCatalog(async (_, catalog) => assert.ok(isFirstFormat(catalog)));
   });
 
   test("says how far it goes as elections do, by term and entry: the longer log may be the older one", async (t) => {
     const options = await choosing(t, () => undefined);
-    const { own, out } = options;
-    await (await openNodeDirectory(own.dataDir, groupOf("n1"), own.id)).close();
+    const { self, out } = options;
+    await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
     const config = configOf(options);
     const write = t.mock.method(process.stdout, "write", () => true);
-    await backup({ config, node: own.id, out, offline: true });
+    await backup({ config, node: self.id, out, offline: true });
     write.mock.restore();
     assert.match(String(write.mock.calls[0]?.arguments[0]), /up to term 1, entry 1;/);
   });
@@ -255,18 +255,18 @@ test("Commands of root on the data directory of a node leave nothing there that 
   skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can give files away",
 }, async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
-  const { own, out, logger } = options;
+  const { self, out, logger } = options;
   const [account, group] = [65_534, 65_533];
-  await (await openNodeDirectory(own.dataDir, groupOf("n1"), own.id)).close();
+  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
   const all = () => [
-    own.dataDir,
-    ...readdirSync(own.dataDir, { recursive: true }).map((name) => join(own.dataDir, String(name))),
+    self.dataDir,
+    ...readdirSync(self.dataDir, { recursive: true }).map((name) => join(self.dataDir, String(name))),
   ];
   for (const path of all()) chownSync(path, account, group);
   const ofOthers = () => all().filter((path) => statSync(path).uid !== account || statSync(path).gid !== group);
   await saveBackup(options);
   assert.deepEqual(ofOthers(), []);
-  const mistaken = { ...options, own: { ...own, id: "n2" as NodeId } };
+  const mistaken = { ...options, self: { ...self, id: "n2" as NodeId } };
   await assert.rejects(saveBackup(mistaken), fails("data-directory-foreign", /belongs to node n1/));
   assert.deepEqual(ofOthers(), []);
   const choice = ["--config", configOf(options), "--node", "n1", "--out", out];
@@ -277,11 +277,11 @@ test("Commands of root on the data directory of a node leave nothing there that 
   await ended;
   assert.deepEqual(ofOthers(), [], "told to end in the middle");
   await assert.rejects(
-    restoreNode({ own, from: out, replace: false, logger }),
+    restoreNode({ self, from: out, replace: false, logger }),
     fails("data-directory-foreign", /say --replace/),
   );
   assert.deepEqual(ofOthers(), []);
-  await restoreNode({ own, from: out, replace: true, logger });
+  await restoreNode({ self, from: out, replace: true, logger });
   assert.deepEqual(ofOthers(), []);
 });
 
@@ -289,14 +289,14 @@ test("Restore: what root makes on a new machine belongs to the account that owns
   skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can give files away",
 }, async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
-  const { own, out, logger } = options;
-  await (await openNodeDirectory(own.dataDir, groupOf("n1"), own.id)).close();
+  const { self, out, logger } = options;
+  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
   await saveBackup(options);
   const folder = join(dirname(out), "new machine");
   mkdirSync(folder);
   chownSync(folder, 65_534, 65_533);
   const dataDir = join(folder, "deposito", "n1");
-  await restoreNode({ own: { ...own, dataDir }, from: out, replace: false, logger });
+  await restoreNode({ self: { ...self, dataDir }, from: out, replace: false, logger });
   const made = readdirSync(folder, { recursive: true }).map((name) => join(folder, String(name)));
   assert.ok(made.length > 4);
   for (const { uid, gid } of made.map((path) => statSync(path))) assert.deepEqual([uid, gid], [65_534, 65_533]);
@@ -316,13 +316,13 @@ function toldAt(n: number): AbortSignal {
 
 test("Told to end at whatever moment, backup and restore leave the data directory as it was", async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
-  const { own, out, logger } = options;
-  await (await openNodeDirectory(own.dataDir, groupOf("n1"), own.id)).close();
-  const there = () => readdirSync(own.dataDir).sort();
+  const { self, out, logger } = options;
+  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
+  const there = () => readdirSync(self.dataDir).sort();
   const before = there();
   const commands: readonly ((stop: AbortSignal) => Promise<unknown>)[] = [
     (stop) => saveBackup({ ...options, stop }),
-    (stop) => restoreNode({ own, from: out, replace: true, logger, stop }),
+    (stop) => restoreNode({ self, from: out, replace: true, logger, stop }),
   ];
   for (const command of commands) {
     let moments = 1;
@@ -342,18 +342,18 @@ test("Told to end at whatever moment, backup and restore leave the data director
 
 describe("restoring", () => {
   test("a file that is not there, or damaged, changes nothing", async (t) => {
-    const { own, out, logger } = await choosing(t, () => undefined);
-    const restore = () => restoreNode({ own, from: out, replace: true, logger });
+    const { self, out, logger } = await choosing(t, () => undefined);
+    const restore = () => restoreNode({ self, from: out, replace: true, logger });
     await assert.rejects(restore(), fails("config-invalid", /cannot read .*a\.backup/));
     const bytes = await wholeBackup();
     bytes[100] = (bytes[100] ?? 0) ^ 1;
     writeFileSync(out, bytes);
     await assert.rejects(restore(), fails("backup-damaged", /checksum/));
-    assert.equal(existsSync(own.dataDir), false);
+    assert.equal(existsSync(self.dataDir), false);
   });
 
   test("a backup of a group that this release cannot follow changes nothing", async (t) => {
-    const { own, out, logger } = await choosing(t, () => undefined);
+    const { self, out, logger } = await choosing(t, () => undefined);
     const { catalog, meta } = catalogWith(10);
     const level = { key: levelKey, value: encodeLevel(currentLevel + 1) };
     const digest = new DigestAccumulator(meta.digest);
@@ -361,28 +361,28 @@ describe("restoring", () => {
     digest.add(levelKey, level.value);
     catalog.write([level, metaWrite({ ...meta, digest: digest.value })]);
     writeFileSync(out, await backupOf(catalog));
-    const restoring = restoreNode({ own, from: out, replace: true, logger });
+    const restoring = restoreNode({ self, from: out, replace: true, logger });
     await assert.rejects(restoring, fails("data-directory-foreign", /newer deposito/));
-    assert.equal(existsSync(own.dataDir), false);
+    assert.equal(existsSync(self.dataDir), false);
   });
 
   test("a file that another backup takes the place of meanwhile changes nothing", async (t) => {
-    const { own, out, logger } = await choosing(t, () => undefined);
-    const { dataDir } = own;
+    const { self, out, logger } = await choosing(t, () => undefined);
+    const { dataDir } = self;
     writeFileSync(out, await wholeBackup());
     const newer = await backupOf(catalogWith(11).catalog);
     // The directory is looked for once the backup was checked, before it is read again.
     const whileRestoring = {
-      ...own,
+      ...self,
       get dataDir() {
         writeFileSync(out, newer);
         return dataDir;
       },
     };
-    const restoring = restoreNode({ own: whileRestoring, from: out, replace: false, logger });
+    const restoring = restoreNode({ self: whileRestoring, from: out, replace: false, logger });
     await assert.rejects(restoring, fails("backup-damaged", /changed while it was read/));
     assert.equal(existsSync(join(dataDir, "hard-state")), false);
-    assert.equal((await restoreNode({ own, from: out, replace: false, logger })).applied.index, 12);
+    assert.equal((await restoreNode({ self, from: out, replace: false, logger })).applied.index, 12);
   });
 
   const wholeBackup = async () => Buffer.from(await backupOf(catalogWith(10).catalog));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { firstCatalogOf } from "../../node/backup/first-catalog.ts";
+import { restoredCatalogWrites } from "../../node/backup/first-catalog.ts";
 import { backupId } from "../../node/backup/format.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import type { BackupId } from "../../node/base/ids.ts";
@@ -28,7 +28,7 @@ describe("the first catalog of a restored group", () => {
     const catalog = await copy();
     const before = readMeta(catalog).applied.index;
     const starts = [groupOf("n1", "n2"), groupOf("n1", "n2")].map((founding) => {
-      const [, meta] = firstCatalogOf(catalog, id, founding);
+      const [, meta] = restoredCatalogWrites(catalog, id, founding);
       const view = new MapCatalog();
       view.write(meta === undefined ? [] : [meta]);
       return readMeta(view).applied.index;
@@ -41,7 +41,7 @@ describe("the first catalog of a restored group", () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const founding = groupOf("n1", "n2");
-    catalog.write(firstCatalogOf(catalog, id, founding));
+    catalog.write(restoredCatalogWrites(catalog, id, founding));
     const meta = readMeta(catalog);
     assert.ok(readMembers(catalog).every(({ life, state }) => state === "lost" || life === meta.applied.index));
     const entry = commandEntry(meta.applied.index + 1, registerClient(newClientId()));
@@ -56,10 +56,10 @@ describe("the first catalog of a restored group", () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const founding = groupOf("n1", "n2");
-    catalog.write(firstCatalogOf(catalog, id, founding));
-    assert.deepEqual(firstCatalogOf(catalog, id, founding), []);
+    catalog.write(restoredCatalogWrites(catalog, id, founding));
+    assert.deepEqual(restoredCatalogWrites(catalog, id, founding), []);
     assert.throws(
-      () => firstCatalogOf(catalog, id, groupOf("n1", "n2")),
+      () => restoredCatalogWrites(catalog, id, groupOf("n1", "n2")),
       (error) => hasCode(error, "backup-damaged") && /restore the node again/.test(error.message),
     );
   });

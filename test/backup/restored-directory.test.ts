@@ -28,7 +28,7 @@ async function restore(path: string, rows: readonly Write[], changes: Partial<Re
     nodeId: n1,
     disk: systemDisk,
     logger: silentLogger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
+    readApplied: (catalog) => readMeta(catalog).applied,
     incarnation: newIncarnation(),
     restored,
     replace: false,
@@ -38,8 +38,8 @@ async function restore(path: string, rows: readonly Write[], changes: Partial<Re
 }
 
 function opened(path: string): Promise<DataDirectory> {
-  const appliedOf = (catalog: Parameters<typeof readMeta>[0]) => readMeta(catalog).applied;
-  return openDataDirectory({ path, nodeId: n1, disk: systemDisk, logger: silentLogger, appliedOf });
+  const readApplied = (catalog: Parameters<typeof readMeta>[0]) => readMeta(catalog).applied;
+  return openDataDirectory({ path, nodeId: n1, disk: systemDisk, logger: silentLogger, readApplied });
 }
 
 /** The directory of n1 in use by a group, with a blob in it. */
@@ -70,16 +70,16 @@ describe("a restored directory", () => {
     // The blobs that are there were staged with the numbers of those boots: only greater ones let the garbage collection reach them.
     assert.deepEqual([directory.restored, directory.boots], [restored, boots + 1]);
     const founding = groupOf("n1", "n2");
-    await directory.foundRestored(founding, (backup) => restoredWrites(backup, founding));
+    await directory.bootstrapFromBackup(founding, (backup) => restoredWrites(backup, founding));
     const stores = await directory.open();
     assert.ok(stores.catalog);
     assert.equal(directory.identity?.clusterId, founding.clusterId);
     assert.deepEqual(
-      [stores.log.recovered.base.index, stores.log.recovered.lastIndex, stores.log.recovered.lostPromises],
+      [stores.log.recovered.base.index, stores.log.recovered.lastIndex, stores.log.recovered.lostAcks],
       [21, 21, false],
     );
     assert.equal(readMeta(stores.catalog).clusterId, founding.clusterId);
-    await directory.replicasCompared();
+    await directory.markReplicasCompared();
     await directory.close();
     const again = await opened(path);
     assert.deepEqual([again.restored, again.boots], [undefined, boots + 2]);
@@ -166,7 +166,7 @@ describe("a restored directory", () => {
     await restore(path, await rowsOf(catalogWith(1).catalog));
     writeFileSync(join(levelFolder(path, "catalog"), "CURRENT"), "");
     const directory = await opened(path);
-    const found = directory.foundRestored(groupOf("n1"), () => []);
+    const found = directory.bootstrapFromBackup(groupOf("n1"), () => []);
     await assert.rejects(found, fails("backup-damaged", /restore it again/));
     await directory.close();
   });

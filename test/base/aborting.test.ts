@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { pause, unlessAborted } from "../../node/base/aborting.ts";
+import { sleep, unlessAborted } from "../../node/base/aborting.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 describe("waiting that can be called off", () => {
   test("a pause ends when its time is over, at the abort, or at once when that was before", async () => {
     const clock = new ManualClock();
     const stop = new AbortController();
-    const [short, long] = [pause(clock, 10, stop.signal), pause(clock, 1000, stop.signal)];
+    const [short, long] = [sleep(clock, 10, stop.signal), sleep(clock, 1000, stop.signal)];
     clock.advance(10);
     await short;
     stop.abort();
     await long;
-    await pause(clock, 1000, stop.signal);
+    await sleep(clock, 1000, stop.signal);
   });
 
   test("a promise is waited for until the abort, whose reason is thrown; its late failure is dropped", async () => {

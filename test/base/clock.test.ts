@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { type Clock, repeatedly, systemClock } from "../../node/base/clock.ts";
+import { type Clock, repeatEvery, systemClock } from "../../node/base/clock.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 test("Clock: what is to happen after a month, such as the end of an idle upload, does not happen at once", async () => {
@@ -19,25 +19,25 @@ test("Clock: repeated work falls together, however far apart it was begun", () =
   const due: number[] = [];
   const clock: Clock = {
     ...systemClock,
-    beatMs: 250,
+    alignMs: 250,
     monotonicMs: () => nowMs,
     after: (delayMs) => {
       due.push(nowMs + delayMs);
       return () => undefined;
     },
   };
-  repeatedly(clock, 1000, () => undefined);
+  repeatEvery(clock, 1000, () => undefined);
   nowMs = 1093;
-  repeatedly(clock, 1000, () => undefined);
-  repeatedly(clock, 100, () => undefined);
+  repeatEvery(clock, 1000, () => undefined);
+  repeatEvery(clock, 100, () => undefined);
   assert.deepEqual(due, [2000, 2000, 1193]);
 });
 
 test("Clock: work that repeats each second moves to whole seconds after its first time", () => {
-  const clock = Object.assign(new ManualClock(), { beatMs: 250 });
+  const clock = Object.assign(new ManualClock(), { alignMs: 250 });
   const ranAt: number[] = [];
   clock.advance(260);
-  repeatedly(clock, 1000, () => ranAt.push(clock.monotonicMs() % 10_000));
+  repeatEvery(clock, 1000, () => ranAt.push(clock.monotonicMs() % 10_000));
   clock.advance(3000);
   assert.deepEqual(ranAt, [1250, 2000, 3000]);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { hash, randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { type BodyHash, hashBeside, hashHere } from "../../node/base/hash-thread.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../../node/base/hash-thread.ts";
 
 test("Hash thread: many bodies at once, cut anyhow, get the same digests as on the event loop", async () => {
   const bodies = Array.from({ length: 40 }, (_, at) => randomBytes(at * 30_011));
@@ -14,7 +14,7 @@ test("Hash thread: many bodies at once, cut anyhow, get the same digests as on t
     }
     return await hashing.digest().finally(() => hashing.drop());
   };
-  for (const begin of [hashBeside, hashHere]) {
+  for (const begin of [hashInWorker, hashInline]) {
     const digests = await Promise.all(bodies.map((body, at) => cutAndHashed(body, begin(), 1 + at * 20_000)));
     assert.deepEqual(
       digests,
@@ -25,14 +25,14 @@ test("Hash thread: many bodies at once, cut anyhow, get the same digests as on t
 
 test("Hash thread: bodies that are given up in the middle take no room from others", async () => {
   const chunk = Buffer.alloc(256 * 1024);
-  const abandoned = Array.from({ length: 50 }, hashBeside);
+  const abandoned = Array.from({ length: 50 }, hashInWorker);
   const adding = abandoned.map(async (hashing) => await hashing.add([chunk]));
   for (const hashing of abandoned) {
     hashing.drop();
     hashing.drop();
   }
   await Promise.all(adding);
-  const hashing = hashBeside();
+  const hashing = hashInWorker();
   for (let times = 0; times < 50; times += 1) await hashing.add([chunk]);
   assert.equal(await hashing.digest(), hash("sha256", Buffer.alloc(50 * chunk.length)));
   hashing.drop();
@@ -40,7 +40,7 @@ test("Hash thread: bodies that are given up in the middle take no room from othe
 
 test("Hash thread: a failure ends the bodies that it has, and the next body gets another thread", async (t) => {
   const chunk = Buffer.alloc(10);
-  const hashing = hashBeside();
+  const hashing = hashInWorker();
   await hashing.add([chunk]);
   const post = t.mock.method(Worker.prototype, "postMessage", function fail(this: Worker) {
     this.emit("error", new Error("out of memory"));
@@ -50,7 +50,7 @@ test("Hash thread: a failure ends the bodies that it has, and the next body gets
   await assert.rejects(async () => await hashing.add([chunk]), /out of memory/);
   await assert.rejects(hashing.digest(), /out of memory/);
   hashing.drop();
-  const next = hashBeside();
+  const next = hashInWorker();
   await next.add([chunk]);
   assert.equal(await next.digest(), hash("sha256", chunk));
   next.drop();

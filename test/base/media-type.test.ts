@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { givenType, isDerivedType, mediaTypeOf, TextCheck } from "../../node/base/media-type.ts";
+import { explicitMediaType, isDerivedType, mediaTypeOf, TextDetector } from "../../node/base/media-type.ts";
 
 function isText(bytes: Uint8Array, pieceBytes = bytes.length): boolean {
-  const check = new TextCheck();
+  const check = new TextDetector();
   for (let at = 0; at < bytes.length; at += pieceBytes) check.update(bytes.subarray(at, at + pieceBytes));
   return check.isText;
 }
@@ -42,6 +42,6 @@ test("Media type: text in UTF-8 is known however its characters are cut", () => 
 
 test("Media type: a range gives no type", () => {
   for (const range of ["*/*", "image/*", "*/*; charset=utf-8", "text/* ", ""])
-    assert.equal(givenType(range), undefined);
-  for (const type of ["image/jpeg", "text/x*", "text/plain; note=a/*"]) assert.equal(givenType(type), type);
+    assert.equal(explicitMediaType(range), undefined);
+  for (const type of ["image/jpeg", "text/x*", "text/plain; note=a/*"]) assert.equal(explicitMediaType(type), type);
 });

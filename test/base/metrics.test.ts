@@ -32,7 +32,7 @@ test("Process metrics: a turn of the event loop that took long is shown, and oth
 
 test("Metrics: what a node has nothing to say of is described, and is not 0", async () => {
   const registry = createMetrics();
-  meterOf(registry).showEach("a_certificate_ends_seconds", "When it ends", [], () => []);
+  meterOf(registry).labeledGauge("a_certificate_ends_seconds", "When it ends", [], () => []);
   assert.doesNotMatch(await registry.metrics(), /^a_certificate/m);
   assert.match(await registry.metrics(), /^# TYPE a_certificate_ends_seconds gauge$/m);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Room } from "../../node/base/room.ts";
+import { Semaphore } from "../../node/base/room.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 async function settled(): Promise<void> {
@@ -8,10 +8,10 @@ async function settled(): Promise<void> {
 }
 
 test("Room: who comes waits until there is room, first come, first served", async () => {
-  const room = new Room(10, new ManualClock());
+  const room = new Semaphore(10, new ManualClock());
   const inside = new Map<string, () => void>();
   const come = async (name: string, bytes: number): Promise<void> => {
-    void room.enter("a client", bytes).then((leave) => inside.set(name, leave));
+    void room.acquire("a client", bytes).then((leave) => inside.set(name, leave));
     await settled();
   };
   const leave = async (name: string): Promise<void> => {
@@ -23,25 +23,25 @@ test("Room: who comes waits until there is room, first come, first served", asyn
   await come("b", 4);
   await come("large", 20);
   await come("small", 1);
-  assert.deepEqual([[...inside.keys()], room.isScarce], [["a", "b"], true]);
+  assert.deepEqual([[...inside.keys()], room.hasWaiters], [["a", "b"], true]);
   await leave("a");
   assert.deepEqual([...inside.keys()], ["b"]);
   await leave("b");
   assert.deepEqual([...inside.keys()], ["large"]);
   await leave("large");
-  assert.deepEqual([[...inside.keys()], room.isScarce], [["small"], false]);
+  assert.deepEqual([[...inside.keys()], room.hasWaiters], [["small"], false]);
 });
 
 test("Room: of one owner's, those come first whose turns began first, however often they enter", async () => {
-  const room = new Room(1, new ManualClock());
+  const room = new Semaphore(1, new ManualClock());
   const order: string[] = [];
-  const first = await room.enter("a client");
-  const come = (name: string, turn?: number) =>
-    room.enter("a client", 1, turn === undefined ? {} : { turn }).then((leave) => {
+  const first = await room.acquire("a client");
+  const come = (name: string, ticket?: number) =>
+    room.acquire("a client", 1, ticket === undefined ? {} : { ticket }).then((leave) => {
       order.push(name);
       leave();
     });
-  const [early, later] = [room.newTurn(), room.newTurn()];
+  const [early, later] = [room.newTicket(), room.newTicket()];
   const all = [come("new"), come("later", later), come("early", early), come("early again", early), come("last")];
   first();
   await Promise.all(all);
@@ -50,11 +50,11 @@ test("Room: of one owner's, those come first whose turns began first, however of
 
 test("Room: while others wait and nothing leaves, what is inside keeps no room", async () => {
   const clock = new ManualClock();
-  const room = new Room(2, clock);
-  const [leaveFirst, leaveSecond] = [await room.enter("a client"), await room.enter("a client")];
+  const room = new Semaphore(2, clock);
+  const [leaveFirst, leaveSecond] = [await room.acquire("a client"), await room.acquire("a client")];
   const order: string[] = [];
   const others = ["third", "fourth", "fifth", "sixth"].map((name) =>
-    room.enter("a client").then((leave) => {
+    room.acquire("a client").then((leave) => {
       order.push(name);
       return leave;
     }),
@@ -69,17 +69,17 @@ test("Room: while others wait and nothing leaves, what is inside keeps no room",
   assert.deepEqual(order, ["third", "fourth", "fifth"]);
   leaveSecond();
   await settled();
-  assert.equal(room.isScarce, true, "its room was given back before");
+  assert.equal(room.hasWaiters, true, "its room was given back before");
   (await others[1])?.();
   await others[3];
 });
 
 test("Room: the owner that has least inside comes first, and of equal ones each in its turn", async () => {
-  const room = new Room(1, new ManualClock());
+  const room = new Semaphore(1, new ManualClock());
   const order: string[] = [];
-  const first = await room.enter("a");
+  const first = await room.acquire("a");
   const all = ["a", "a", "a", "b", "b", "c"].map((owner) =>
-    room.enter(owner).then((leave) => {
+    room.acquire(owner).then((leave) => {
       order.push(owner);
       leave();
     }),
@@ -91,31 +91,31 @@ test("Room: the owner that has least inside comes first, and of equal ones each 
 });
 
 test("Room: what takes no room, as an empty file, loses none that wait", async () => {
-  const room = new Room(1, new ManualClock());
-  const leaveEmpty = await room.enter("a", 0);
-  (await room.enter("a"))();
-  const leaveOther = await room.enter("b");
-  const waiting = room.enter("a");
+  const room = new Semaphore(1, new ManualClock());
+  const leaveEmpty = await room.acquire("a", 0);
+  (await room.acquire("a"))();
+  const leaveOther = await room.acquire("b");
+  const waiting = room.acquire("a");
   leaveEmpty();
   leaveOther();
   await settled();
-  assert.equal(room.isScarce, false);
+  assert.equal(room.hasWaiters, false);
   (await waiting)();
 });
 
 test("Room: what is not wanted any more waits no longer, and takes no other's turn", async () => {
-  const room = new Room(10, new ManualClock());
-  const leave = await room.enter("a", 8);
+  const room = new Semaphore(10, new ManualClock());
+  const leave = await room.acquire("a", 8);
   let leaves = (): void => undefined;
-  const whenLeft = (told: () => void) => {
+  const onAbort = (told: () => void) => {
     leaves = told;
     return () => undefined;
   };
-  const large = room.enter("b", 9, { whenLeft });
-  const small = room.enter("c", 2);
+  const large = room.acquire("b", 9, { onAbort });
+  const small = room.acquire("c", 2);
   leaves();
   await assert.rejects(large, { code: "upload-aborted" });
   (await small)();
   leave();
-  assert.equal(room.isScarce, false);
+  assert.equal(room.hasWaiters, false);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { inPieces, SpareTime } from "../../node/base/spare-time.ts";
+import { BackgroundThrottle, throttlePages } from "../../node/base/spare-time.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 const never = new AbortController().signal;
@@ -10,10 +10,10 @@ function spareTime() {
   const clock = new ManualClock();
   const beganMs = clock.monotonicMs();
   const clients = { areQuiet: true };
-  const pace = new SpareTime({ clock, isQuiet: () => clients.areQuiet, restBesideClients: 10 });
+  const pace = new BackgroundThrottle({ clock, isIdle: () => clients.areQuiet, busyPauseFactor: 10 });
   const done: string[] = [];
   const work = async (who: string, signal = never, lastsMs = 4) =>
-    pace.piece(signal, async () => {
+    pace.run(signal, async () => {
       done.push(`${who} ${clock.monotonicMs() - beganMs}`);
       clock.advance(lastsMs);
     });
@@ -101,7 +101,7 @@ describe("Spare time", () => {
     const { pace, done, work } = spareTime();
     const failure = new Error("no such page");
     const failed = assert.rejects(
-      pace.piece(never, async () => {
+      pace.run(never, async () => {
         throw failure;
       }),
       failure,
@@ -129,7 +129,7 @@ describe("Spare time", () => {
     }
     const taken: number[] = [];
     const taking = (async () => {
-      for await (const page of inPieces(pace, never, pages())) if (taken.push(page) === 3) break;
+      for await (const page of throttlePages(pace, never, pages())) if (taken.push(page) === 3) break;
     })();
     await pass(clock, 1);
     assert.deepEqual([made, isOver], [[1, 2], false]);

@@ -97,15 +97,15 @@ export class Ledger {
   }
 
   #choose(name: string, own: LedgerEntry[], random: Random): Change {
-    const chance = random();
+    const roll = random();
     const changeable = own.filter(
       (entry) => !entry.isSpared && !entry.isPending && definite(entry)?.type === "present",
     );
-    if (chance < 0.25 && changeable.length > 0) {
+    if (roll < 0.25 && changeable.length > 0) {
       const entry = pick(changeable, random);
       entry.isEdited = true;
       const standing = definite(entry);
-      if (chance < 0.1) return { entry, after: absent, bytes: undefined };
+      if (roll < 0.1) return { entry, after: absent, bytes: undefined };
       if (standing?.type === "present") {
         const replicas = pick(
           counts.filter((count) => count !== standing.replicas),
@@ -203,7 +203,7 @@ function effectOf(reply: Reply, { after, bytes }: Change, isRetry: boolean): Eff
 }
 
 function newSize(random: Random): number {
-  const chance = random();
-  const { bytes } = sizes.find(({ share }) => chance < share) ?? { bytes: { from: 0, to: 0 } };
+  const roll = random();
+  const { bytes } = sizes.find(({ share }) => roll < share) ?? { bytes: { from: 0, to: 0 } };
   return Math.round(between(bytes, random));
 }

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { getGlobalDispatcher } from "undici";
-import { basic, type Credentials } from "../../cli/local/cluster-api.ts";
+import { basicAuth, type Credentials } from "../../cli/local/cluster-api.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { LibraryClient } from "../linearizability/library-client.ts";
 import { ApiClient, Reply, type UnansweredRequest } from "../support/api-client.ts";
@@ -40,7 +40,7 @@ export class RenewedClient extends ApiClient {
 
   override async send(...[node, method, path, options]: Parameters<ApiClient["send"]>): Promise<Reply> {
     const secret = this.#secret;
-    const authorization = basic({ ...this.credentials, secret });
+    const authorization = basicAuth({ ...this.credentials, secret });
     const reply = await super.send(node, method, path, { ...options, headers: { authorization, ...options?.headers } });
     if (reply.status !== 401) return reply;
     await this.#renewal;
@@ -63,7 +63,7 @@ export class RenewedClient extends ApiClient {
 
   /** What was replaced must open nothing, wherever it is tried. */
   async #probe(node: string, former: Credentials): Promise<void> {
-    const headers = { authorization: basic(former) };
+    const headers = { authorization: basicAuth(former) };
     const reply = await super
       .send(node, "GET", "/v1/clients/me", { headers, limitMs: probeLimitMs })
       .catch(() => undefined); // it is down, or paused

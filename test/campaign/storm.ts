@@ -29,20 +29,20 @@ export async function storm(testbed: Testbed, { faults, seed, coverage, end, fai
     await rest(lastsMs, end);
     await undo();
   };
-  const underWay = new Set<Promise<void>>();
+  const inFlight = new Set<Promise<void>>();
   while (!end.aborted) {
     const fault = pick(faults, random);
     const lastsMs = between(fault.lastsMs, random);
     const ownSeed = Math.floor(random() * 2 ** 32);
     await rest(between(waitMs, random), end);
-    while (underWay.size >= mostAtOnce) await Promise.race(underWay);
+    while (inFlight.size >= mostAtOnce) await Promise.race(inFlight);
     if (end.aborted) break;
     const running: Promise<void> = strike(fault, lastsMs, ownSeed)
       .catch((error: unknown) => failed(fault.name, error))
-      .finally(() => underWay.delete(running));
-    underWay.add(running);
+      .finally(() => inFlight.delete(running));
+    inFlight.add(running);
   }
-  await Promise.all(underWay);
+  await Promise.all(inFlight);
 }
 
 /** Resolves early at the end. */

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientId } from "../../node/base/ids.ts";
-import { readAccessKey, readProvingKey } from "../../node/catalog/access-keys.ts";
+import { readAccessKey, readKeyBySecret } from "../../node/catalog/access-keys.ts";
 import { levelOfCommand } from "../../node/catalog/command-layouts.ts";
-import { accessKeyRange, provingKeyRange } from "../../node/catalog/keys.ts";
-import { secretMark } from "../../node/catalog/secret-mark.ts";
+import { accessKeyRange, keyBySecretRange } from "../../node/catalog/keys.ts";
+import { secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import type { Command, KeyUse } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
 import { ann, bob, deposit, id, n1, refusal, register, remove, sha, TestCatalog } from "./fixture.ts";
 
 const phone = id<ClientId>(50);
-const mark = (secret: string) => secretMark(sha(secret));
+const mark = (secret: string) => secretFingerprint(sha(secret));
 
 function add(more: Partial<Extract<Command, { type: "add-key" }>> = {}) {
   const terms = { label: "phone", can: "write", folder: "", endsAt: undefined, at: 5 } as const;
@@ -26,7 +26,7 @@ test("Access keys: what one has proved counts until it is removed, and nothing i
   assert.equal(catalog.apply(deposit("a", 1, [n1], proven)).type, "deposited");
   assert.deepEqual(catalog.apply({ type: "remove-key", clientId: ann, keyId: phone }), { type: "done" });
   assert.equal(refusal(catalog.apply({ ...remove(), ...proven })), "unauthenticated");
-  for (const range of [accessKeyRange(undefined), provingKeyRange(ann)]) assert.deepEqual(catalog.range(range), []);
+  for (const range of [accessKeyRange(undefined), keyBySecretRange(ann)]) assert.deepEqual(catalog.range(range), []);
   checkCatalog(catalog);
 });
 
@@ -42,7 +42,7 @@ test("Access keys: one said twice is one; an id or a secret that is taken is ref
     { type: "register-client", clientId: phone, secretHash: sha("x"), label: undefined, at: 1 } as const,
   ];
   for (const command of taken) assert.equal(refusal(catalog.apply(command)), "unauthenticated");
-  assert.equal(readProvingKey(catalog, ann, mark("phone"))?.keyId, phone);
+  assert.equal(readKeyBySecret(catalog, ann, mark("phone"))?.keyId, phone);
 });
 
 test("Access keys: a request that is repeated after its key was removed does not make it again", () => {
@@ -74,7 +74,7 @@ test("Access keys: the latest use of each, and of the client's own secret, is kn
   note({ keyId: phone, at: 6 }, { keyId: ann, at: 9 });
   assert.deepEqual([readAccessKey(catalog, phone)?.usedAt, catalog.client()?.usedAt], [7, 9]);
   assert.equal(catalog.client(bob), undefined);
-  assert.equal(readProvingKey(catalog, ann, mark("phone"))?.keyId, phone);
+  assert.equal(readKeyBySecret(catalog, ann, mark("phone"))?.keyId, phone);
   checkCatalog(catalog);
 });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type LogIndex, logIndex } from "../../node/base/ids.ts";
-import { encodeAnswer, readAnswer } from "../../node/catalog/answers.ts";
+import { encodeStoredResponse, readStoredResponse } from "../../node/catalog/answers.ts";
 import { isJournalKey } from "../../node/catalog/keys.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
@@ -15,16 +15,16 @@ const file = { clientId: ann, name: parseFileName("a") };
 
 test("Answers: each command that asks for it can be answered again, whatever has become of its file since", () => {
   const catalog = new TestCatalog();
-  const keepsAnswer = true;
+  const storesResponse = true;
   const commands: readonly Command[] = [
-    deposit("x", undefined, [], { keepsAnswer }),
-    deposit("x", 1, [n1, n2], { keepsAnswer }),
-    deposit("x", 2, [n1, n2], { keepsAnswer }),
-    deposit("x", undefined, [], { replicas: count(1), keepsAnswer }),
-    deposit("y", 3, [n1], { keepsAnswer, preconditions: ifMatch('"z"') }),
-    edit({ contentType: "text/plain", keepsAnswer }),
-    remove({ keepsAnswer }),
-    remove({ keepsAnswer }),
+    deposit("x", undefined, [], { storesResponse }),
+    deposit("x", 1, [n1, n2], { storesResponse }),
+    deposit("x", 2, [n1, n2], { storesResponse }),
+    deposit("x", undefined, [], { replicas: count(1), storesResponse }),
+    deposit("y", 3, [n1], { storesResponse, preconditions: ifMatch('"z"') }),
+    edit({ contentType: "text/plain", storesResponse }),
+    remove({ storesResponse }),
+    remove({ storesResponse }),
     deposit("z", 4, [n1]),
   ];
   const answers = commands.map((command): [LogIndex, Outcome] => {
@@ -44,24 +44,24 @@ test("Answers: each command that asks for it can be answered again, whatever has
     "refused",
   ]);
   for (const [index, outcome] of answers) {
-    assert.deepEqual(readAnswer(catalog, index, file), outcome.type === "bytes-needed" ? undefined : outcome);
+    assert.deepEqual(readStoredResponse(catalog, index, file), outcome.type === "bytes-needed" ? undefined : outcome);
   }
-  assert.equal(readAnswer(catalog, last ?? logIndex(0), file), undefined, "it was not asked for");
+  assert.equal(readStoredResponse(catalog, last ?? logIndex(0), file), undefined, "it was not asked for");
 });
 
 test("Answers: up to level 3 one takes the place of that which is as old as commands are remembered", () => {
   const catalog = atLevel3();
   const keep = () => {
     const index = catalog.next;
-    catalog.apply(remove({ keepsAnswer: true }));
+    catalog.apply(remove({ storesResponse: true }));
     return index;
   };
   const first = keep();
   catalog.noops(commandWindowEntries - 2);
   keep();
-  assert.equal(readAnswer(catalog, first, file)?.type, "refused");
+  assert.equal(readStoredResponse(catalog, first, file)?.type, "refused");
   keep();
-  assert.equal(readAnswer(catalog, first, file), undefined);
+  assert.equal(readStoredResponse(catalog, first, file), undefined);
   assert.equal(catalog.range({ from: Buffer.of(0x58), before: Buffer.of(0x59) }).length, 2);
 });
 
@@ -71,7 +71,7 @@ test("Answers: each takes some hundred bytes, however long the tables of its fil
   const [record] = fc.sample(anyFile, { numRuns: 1, seed: 1 });
   assert.ok(record !== undefined);
   const attributes = { s3Tag: "a tag", partSizes, metadata, tags: metadata };
-  const value = encodeAnswer(
+  const value = encodeStoredResponse(
     logIndex(1),
     { type: "edited", record: { ...record, contentType: "a/b", attributes } },
     encodeFile,
@@ -82,10 +82,10 @@ test("Answers: each takes some hundred bytes, however long the tables of its fil
 test("Answers: every record is read back with what is told of it", () => {
   fc.assert(
     fc.property(anyFile, (record) => {
-      const value = encodeAnswer(logIndex(1), { type: "edited", record }, encodeFile);
+      const value = encodeStoredResponse(logIndex(1), { type: "edited", record }, encodeFile);
       const get = (key: Uint8Array) => (isJournalKey(key) ? undefined : value);
       const { s3Tag, checksum } = record.attributes ?? {};
-      const answer = readAnswer({ get }, logIndex(1), record);
+      const answer = readStoredResponse({ get }, logIndex(1), record);
       assert.ok(answer?.type === "edited");
       const { attributes, ...others } = answer.record;
       assert.deepEqual([attributes?.s3Tag, attributes?.checksum], [s3Tag || undefined, checksum]);

@@ -6,7 +6,7 @@ import { applyEntries, foundingWrites, isRecentCommand, readMeta } from "../../n
 import { encodeFields } from "../../node/catalog/fields.ts";
 import { keyText } from "../../node/catalog/keys.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
-import { secretMark } from "../../node/catalog/secret-mark.ts";
+import { secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import { readMembers } from "../../node/catalog/tables.ts";
 import type { Command, Match, Outcome, Preconditions } from "../../node/catalog/types.ts";
 import { encodeConfiguration } from "../../node/raft/configuration.ts";
@@ -263,7 +263,7 @@ test("Apply: a quota, a rule, a secret and a node that change between two deposi
   const told = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);
   const after = changes.map((change) => {
     const catalog = new TestCatalog();
-    const provenBy = secretMark(catalog.client()?.secretHash ?? sha(""));
+    const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
     const entries = [plain(1), change, { ...plain(2), provenBy }].map((command, at) => {
       return { ...catalog.entry(command), index: logIndex(catalog.next + at) };
     });

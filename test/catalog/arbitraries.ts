@@ -17,16 +17,16 @@ import {
 } from "../../node/base/ids.ts";
 import { rights } from "../../node/catalog/access-keys.ts";
 import { type FileAttributes, retentionModes } from "../../node/catalog/attributes.ts";
-import { fileTypes, namesIn } from "../../node/catalog/command-layouts.ts";
+import { fileCommandTypes, namesChangedBy } from "../../node/catalog/command-layouts.ts";
 import { type BucketSettings, ownerships, publicBlocks } from "../../node/catalog/folders/folder.ts";
 import { entryTypes } from "../../node/catalog/history/entries.ts";
 import { type FileName, parseFileName } from "../../node/catalog/names.ts";
 import type { PublicName } from "../../node/catalog/publications.ts";
 import type { FolderRules, Rules, S3Versions } from "../../node/catalog/rules.ts";
-import { secretMark } from "../../node/catalog/secret-mark.ts";
+import { secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import type {
   ClientRecord,
-  ClientTerms,
+  ClientSettings,
   Command,
   FileCommand,
   FileRecord,
@@ -97,7 +97,10 @@ function withOptional<T, E>(
 }
 
 const anySealed = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));
-export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<Omit<ClientRecord, keyof ClientTerms>, ClientTerms>(
+export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
+  Omit<ClientRecord, keyof ClientSettings>,
+  ClientSettings
+>(
   {
     clientId: anyClientId,
     secretHash: anySha256,
@@ -113,10 +116,10 @@ export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<Omit<ClientRec
     sealedSecret: anySealed,
     usedAt: anyWhole,
     hasRules: fc.constant(true),
-    forgottenTo: anyWhole,
+    evictedUpTo: anyWhole,
     versionBytes: anyWhole,
     folders: record({ count: anyWhole, changedBy: anyWhole.map(logIndex) }),
-    former: record({ files: anyWhole, bytes: anyWhole }),
+    noncurrent: record({ files: anyWhole, bytes: anyWhole }),
   },
 );
 
@@ -162,7 +165,7 @@ type FileExtras = Pick<
   FileRecord,
   | "modifiedAt"
   | "attributes"
-  | "hasUsualCount"
+  | "hasDefaultCount"
   | "origin"
   | "earlier"
   | "ended"
@@ -186,7 +189,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
   {
     modifiedAt: anyWhole,
     attributes: anyAttributes,
-    hasUsualCount: fc.constant(true),
+    hasDefaultCount: fc.constant(true),
     origin: record({ version: anyWhole.map(version), at: anyWhole }),
     renewedAt: anyWhole,
     earlier: fc.array(record({ from: anyWhole, to: anyWhole, how: anyHow }), { maxLength: 3 }),
@@ -251,9 +254,9 @@ const anyReport: fc.Arbitrary<ReplicaReport> = fc.oneof(
   record({ type: fc.constant("dropped" as const), blobId: anyBlobId }),
 );
 
-const anyMark = anySha256.map(secretMark);
-const asked = { keepsAnswer: fc.constant(true as const), provenBy: anyMark };
-const byOperator = { keepsAnswer: asked.keepsAnswer };
+const anyMark = anySha256.map(secretFingerprint);
+const asked = { storesResponse: fc.constant(true as const), provenBy: anyMark };
+const byOperator = { storesResponse: asked.storesResponse };
 
 const anyRules = {
   replicas: anyCount,
@@ -296,7 +299,7 @@ const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
   ),
   withOptional(
     { type: fc.constant("remove-entry" as const), ...ofName, entry: anyEntry },
-    { next: anyEntry, wasLatest: mark, mayShorten: mark, expiryAt: anyWhole, ...asked },
+    { next: anyEntry, wasLatest: mark, bypassesGovernance: mark, expiryAt: anyWhole, ...asked },
   ),
   withOptional(
     { type: fc.constant("create-bucket" as const), ...ofBucket, at: anyWhole },
@@ -377,7 +380,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   ),
   withOptional(
     { type: fc.constant("remove-key" as const), clientId: anyClientId, keyId: anyClientId },
-    { provenBy: anyMark, keepsAnswer: fc.constant(true as const) },
+    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
   ),
   record({ type: fc.constant("remove-client" as const), clientId: anyClientId, at: anyWhole }),
   record({
@@ -397,7 +400,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       endUploadsMs: orNull(anyRules.endUploadsMs),
       lifecycle: orNull(anyRules.lifecycle),
       provenBy: anyMark,
-      keepsAnswer: fc.constant(true as const),
+      storesResponse: fc.constant(true as const),
     },
   ),
   withOptional(
@@ -407,7 +410,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       seen: anySha256,
       rules: anyFolderRules,
     },
-    { provenBy: anyMark, keepsAnswer: fc.constant(true as const) },
+    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
   ),
   withOptional(
     { type: fc.constant("set-publication" as const), clientId: anyClientId, folder: anyText },
@@ -422,7 +425,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       policy: orNull(anyText),
       blocks: orNull(fc.array(anyText, { maxLength: 3 })),
       provenBy: anyMark,
-      keepsAnswer: fc.constant(true as const),
+      storesResponse: fc.constant(true as const),
     },
   ),
   withOptional(
@@ -474,7 +477,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       attributes: anyAttributes,
       isNewVersion: fc.constant(true as const),
       newName: anyName,
-      replacesNone: fc.constant(true as const),
+      noOverwrite: fc.constant(true as const),
       isByRule: fc.constant(true as const),
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
@@ -487,7 +490,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
         copies: fc.array(record({ node: anyNode, life: anyLife, staged: anyStaged }), { maxLength: 1 }),
       }),
       expiryAt: anyWhole,
-      mayShorten: fc.constant(true as const),
+      bypassesGovernance: fc.constant(true as const),
       ...asked,
     },
   ),
@@ -500,14 +503,14 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       at: anyWhole,
     },
     {
-      isForGood: fc.constant(true as const),
+      isPermanent: fc.constant(true as const),
       agesFrom: anyWhole,
       isRevert: mark,
       isEviction: mark,
       expiryAt: anyWhole,
       blobId: anyBlobId,
-      mayShorten: fc.constant(true as const),
-      needsNoFile: fc.constant(true as const),
+      bypassesGovernance: fc.constant(true as const),
+      allowsMissing: fc.constant(true as const),
       sparesFormer: fc.constant(true as const),
       ...asked,
     },
@@ -544,8 +547,8 @@ const anyBatch: fc.Arbitrary<Command> = fc
   .map((all) => {
     const taken = new Set<string>();
     return all.filter((command): command is FileCommand => {
-      if (!fileTypes.some((type) => type === command.type)) return false;
-      const names = namesIn(command as FileCommand);
+      if (!fileCommandTypes.some((type) => type === command.type)) return false;
+      const names = namesChangedBy(command as FileCommand);
       const isApart = names.every((name) => !taken.has(name));
       for (const name of names) taken.add(name);
       return isApart;

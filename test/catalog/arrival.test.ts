@@ -87,7 +87,7 @@ test("Destruction: only the undo history is evicted", () => {
   for (const [at, name] of ["b/a", "b/a", "c", "c"].entries()) put(catalog, name, `${at}`, at + 1);
   const outcomes = ["b/a", "c"].flatMap((name) =>
     entriesOf(catalog, name).flatMap((entry) => {
-      const eviction = remove({ isEviction: true, isForGood: true }) as FileCommand;
+      const eviction = remove({ isEviction: true, isPermanent: true }) as FileCommand;
       return entry.type === "version" ? catalog.apply({ ...eviction, name: entry.record.name }).type : [];
     }),
   );

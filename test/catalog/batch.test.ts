@@ -3,9 +3,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../node/base/errors.ts";
 import type { CommandId } from "../../node/base/ids.ts";
-import { readBatchAnswer } from "../../node/catalog/batch-answers.ts";
+import { readBatchResponse } from "../../node/catalog/batch-answers.ts";
 import { decodeProposal, encodeProposal } from "../../node/catalog/codec.ts";
-import { formerName, maxNameBytes, parseFileName } from "../../node/catalog/names.ts";
+import { maxNameBytes, noncurrentName, parseFileName } from "../../node/catalog/names.ts";
 import type { Command, FileCommand } from "../../node/catalog/types.ts";
 import {
   ann,
@@ -91,15 +91,15 @@ test("Batch: what came of each file is kept for a repeated request, but for what
     remove({ name: "c" }),
     edit({ name: "d", preconditions: ifMatch('"x"') }),
   ];
-  catalog.apply({ type: "batch", commands: commands as readonly FileCommand[], keepsAnswer: true });
+  catalog.apply({ type: "batch", commands: commands as readonly FileCommand[], storesResponse: true });
   assert.deepEqual(
-    [...(readBatchAnswer(catalog, index) ?? [])],
+    [...(readBatchResponse(catalog, index) ?? [])],
     [
       ["a", "done"],
       ["b", "created"],
     ],
   );
-  assert.equal(readBatchAnswer(catalog, catalog.next), undefined);
+  assert.equal(readBatchResponse(catalog, catalog.next), undefined);
 });
 
 /** Files, replicas, tasks and totals, without versions. */
@@ -122,8 +122,8 @@ test("Batch: its kept answer is readable when it deleted a version of the longes
   catalog.apply({ type: "set-rules", clientId: ann, folder: "", keepFormerMs: 7 });
   const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
   catalog.deposited(deposit("two", 2, [n1], { name }));
-  const removal = { ...(remove() as FileCommand), name: formerName(name, record.version) };
+  const removal = { ...(remove() as FileCommand), name: noncurrentName(name, record.version) };
   const index = catalog.next;
-  catalog.apply({ type: "batch", commands: [removal], keepsAnswer: true });
-  assert.deepEqual([...(readBatchAnswer(catalog, index) ?? [])], [[removal.name, "done"]]);
+  catalog.apply({ type: "batch", commands: [removal], storesResponse: true });
+  assert.deepEqual([...(readBatchResponse(catalog, index) ?? [])], [[removal.name, "done"]]);
 });

@@ -6,21 +6,21 @@ import { DigestAccumulator, digestHex } from "../../node/catalog/digest.ts";
 import { bucketOf, decodeFolder, type Folder } from "../../node/catalog/folders/folder.ts";
 import { readPrefixes } from "../../node/catalog/folders/lookup.ts";
 import { eventOfRow, type HistoryEvent, isS3Version, readMarkerPositions } from "../../node/catalog/history/entries.ts";
-import { endingsAfter, parseEndingKey } from "../../node/catalog/history/keys.ts";
+import { expiryRangeAfter, parseExpiryKey } from "../../node/catalog/history/keys.ts";
 import {
+  allFilesRange,
   blobRange,
   clientRange,
-  everyCommand,
-  everyFile,
   folderRange,
   parseFileKey,
+  recentCommandsRange,
   textAfterClient,
 } from "../../node/catalog/keys.ts";
 import { placementMembers } from "../../node/catalog/members.ts";
-import { formerName, nameBefore } from "../../node/catalog/names.ts";
+import { noncurrentName, originalName } from "../../node/catalog/names.ts";
 import { type PublicName, readPublications, readPublicName } from "../../node/catalog/publications.ts";
 import { isMigrated } from "../../node/catalog/released/migrate.ts";
-import { decodeFormerNull } from "../../node/catalog/row-codec.ts";
+import { decodeNullVersionRow } from "../../node/catalog/row-codec.ts";
 import { blobOfRow, clientOfRow, fileOfRow, readMembers, taskOfRow } from "../../node/catalog/tables.ts";
 import { addFileTotals, addNodeTotals, noFileTotals, noTotals, totalsOf } from "../../node/catalog/totals.ts";
 import type { ClientRecord, FileRecord, Holder, NodeTotals, Replica } from "../../node/catalog/types.ts";
@@ -43,7 +43,7 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
 
 /** Hidden ones, too. */
 export function allFiles(catalog: TestCatalog): readonly FileRecord[] {
-  return catalog.range(everyFile(undefined)).map(fileOfRow);
+  return catalog.range(allFilesRange(undefined)).map(fileOfRow);
 }
 
 /** What nodes have by the rows of the blobs, and have to do by those of the tasks. */
@@ -71,7 +71,7 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   for (const file of files) totals = addFileTotals(totals, totalsOf(file), 1);
   let perNode = noTotals.nodes;
   for (const row of allReplicas(catalog)) perNode = addNodeTotals(perNode, new Map([[row.node, nodeTotalsOf(row)]]));
-  const { nodes, former: ofAll = { files: 0, bytes: 0 }, ...inAll } = catalog.meta.totals;
+  const { nodes, noncurrent: ofAll = { files: 0, bytes: 0 }, ...inAll } = catalog.meta.totals;
   const ended = files.filter((file) => file.ended !== undefined);
   assert.deepEqual(ofAll, { files: ended.length, bytes: sum(ended.map(({ blob }) => blob.sizeBytes)) });
   assert.deepEqual(inAll, totals);
@@ -81,7 +81,7 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
     const own = files.filter((file) => isOwn(file) && file.ended === undefined);
     const former = files.filter((file) => isOwn(file) && file.ended !== undefined);
     const formerBytes = sum(former.map(({ blob }) => blob.sizeBytes));
-    assert.deepEqual(client.former ?? { files: 0, bytes: 0 }, { files: former.length, bytes: formerBytes });
+    assert.deepEqual(client.noncurrent ?? { files: 0, bytes: 0 }, { files: former.length, bytes: formerBytes });
     const listed = former.filter((file) => isS3Version(file) && isMigrated(file));
     assert.equal(client.versionBytes ?? 0, sum(listed.map(({ blob }) => blob.sizeBytes)));
     assert.equal(client.files, own.length);
@@ -92,14 +92,14 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
 
 /** Former versions, and no others, are found by their time and by the name that they had. */
 function checkEndings(catalog: TestCatalog, files: readonly FileRecord[]): void {
-  const found = catalog.range(endingsAfter(undefined)).map(({ key }) => parseEndingKey(key));
+  const found = catalog.range(expiryRangeAfter(undefined)).map(({ key }) => parseExpiryKey(key));
   const former = files.flatMap(({ clientId, blob, ended }) =>
     ended === undefined ? [] : { clientId, endedAt: ended.at, blobId: blob.blobId },
   );
   const text = (some: typeof found) => some.map((each) => JSON.stringify(each)).toSorted();
   const events = allEvents(catalog).map(({ clientId, at, id }) => ({ clientId, endedAt: at + 1, blobId: id }));
   assert.deepEqual(text(found), text([...former, ...events]));
-  for (const { name, ended } of files) assert.equal(nameBefore(name) !== undefined, ended !== undefined, name);
+  for (const { name, ended } of files) assert.equal(originalName(name) !== undefined, ended !== undefined, name);
 }
 
 /** S3 has one version of a name without an id. */
@@ -107,7 +107,7 @@ function checkFormerNulls(catalog: TestCatalog, files: readonly FileRecord[]): v
   const rows = catalog.range({ from: Buffer.of(0x32), before: Buffer.of(0x33) });
   const found = rows.map(({ key, value }) => {
     const { clientId, name } = parseFileKey(Buffer.concat([Buffer.of(0x30), key.subarray(1)]));
-    return `${clientId} ${formerName(name, decodeFormerNull(value))}`;
+    return `${clientId} ${noncurrentName(name, decodeNullVersionRow(value))}`;
   });
   const former = files.filter(({ ended, s3Version }) => ended !== undefined && s3Version === "null");
   assert.deepEqual(found.toSorted(), former.map(({ clientId, name }) => `${clientId} ${name}`).toSorted());
@@ -130,7 +130,7 @@ function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void 
   }
   for (const { clientId, name, position } of markers.filter(({ s3Version }) => s3Version === "null")) {
     assert.equal(readMarkerPositions(catalog, clientId, name).null, position);
-    const isNull = (file: FileRecord) => file.s3Version === "null" && nameBefore(file.name) === name;
+    const isNull = (file: FileRecord) => file.s3Version === "null" && originalName(file.name) === name;
     assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `two entries null of ${name}`);
   }
 }
@@ -205,7 +205,7 @@ function stateOf(holder: Holder) {
 
 /** Every command in the rows is found by its id. */
 function checkRecentCommands(catalog: TestCatalog): void {
-  for (const { key, value } of catalog.range(everyCommand)) {
+  for (const { key, value } of catalog.range(recentCommandsRange)) {
     const row = Buffer.from(value);
     for (let at = 0; at < row.length; at += key[0] === 0x50 ? 22 : 23) {
       const id = uuidText(row, at + 6);

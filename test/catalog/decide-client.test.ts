@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { secretMark } from "../../node/catalog/secret-mark.ts";
+import { secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import { checkCatalog } from "./checker.ts";
 import {
   ann,
@@ -61,7 +61,7 @@ test("Clients: the sealed secret is that of the secret that stands", () => {
 
 test("Clients: what was proved with a secret that has gone, or by a client that was disabled since, is refused", () => {
   const catalog = new TestCatalog();
-  const provenBy = secretMark(catalog.client()?.secretHash ?? sha(""));
+  const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
   const rotate = { type: "rotate-secret", clientId: ann, secretHash: sha("new"), at: 5, provenBy } as const;
   const asked = [deposit("x", 1, [n1], { provenBy }), edit({ provenBy }), remove({ provenBy }), rotate];
   const codes = () =>

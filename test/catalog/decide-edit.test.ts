@@ -170,7 +170,7 @@ test("Edit: under a new name a file keeps its bytes and replicas, and is new to 
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   catalog.deposited(deposit("y", 2, [n1], { name: "other", at: 9000 }));
-  const taken = catalog.apply(edit({ newName: "other" as FileName, replacesNone: true }));
+  const taken = catalog.apply(edit({ newName: "other" as FileName, noOverwrite: true }));
   assert.deepEqual([refusal(taken), catalog.file()?.version], ["precondition-failed", record.version]);
   const outcome = catalog.apply(edit({ newName: "other" as FileName, at: 8000 }));
   const { version } = catalog.file("other") ?? {};

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Incarnation, NodeId } from "../../node/base/ids.ts";
-import { unsettledNodes } from "../../node/catalog/members.ts";
+import { nodesInTransition } from "../../node/catalog/members.ts";
 import { readMember, readMembers } from "../../node/catalog/tables.ts";
-import type { Command, MemberFacts, Outcome } from "../../node/catalog/types.ts";
+import type { Command, MemberInfo, Outcome } from "../../node/catalog/types.ts";
 import { membersOf } from "../../node/raft/configuration.ts";
 import { checkCatalog } from "./checker.ts";
 import {
@@ -30,12 +30,12 @@ import {
   TestCatalog,
 } from "./fixture.ts";
 
-function facts(node: NodeId, changes: Partial<MemberFacts> = {}): MemberFacts {
+function facts(node: NodeId, changes: Partial<MemberInfo> = {}): MemberInfo {
   const address = { host: "10.0.0.4", port: 4104 };
   const incarnation = id<Incarnation>(204);
   return { id: node, incarnation, role: "voter", zone: "d", api: address, peer: address, ...changes };
 }
-const add = (node: NodeId, changes: Partial<MemberFacts> = {}): Command => ({
+const add = (node: NodeId, changes: Partial<MemberInfo> = {}): Command => ({
   type: "add-member",
   member: facts(node, changes),
 });
@@ -50,7 +50,7 @@ function follow(catalog: TestCatalog): void {
 }
 
 /** A catalog in which `node` was added, whether or not consensus has followed. */
-function grown(node: NodeId, changes: Partial<MemberFacts> = {}): TestCatalog {
+function grown(node: NodeId, changes: Partial<MemberInfo> = {}): TestCatalog {
   const catalog = new TestCatalog();
   assert.deepEqual(catalog.apply(add(node, changes)), { type: "done" });
   return catalog;
@@ -138,7 +138,7 @@ test("Members: a removal runs until the node is gone from members and consensus"
   follow(catalog);
   assert.equal(refusal(catalog.apply(leave(n1))), "node-busy");
   catalog.apply(forget(n3));
-  assert.deepEqual(unsettledNodes(readMembers(catalog), catalog.meta.configuration), [n3]);
+  assert.deepEqual(nodesInTransition(readMembers(catalog), catalog.meta.configuration), [n3]);
   assert.equal(refusal(catalog.apply(add(n3))), "node-busy", "the old life may still hear of the log");
   follow(catalog);
   assert.deepEqual(catalog.apply(add(n3)), { type: "done" });

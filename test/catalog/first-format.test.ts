@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { FormatChange, isOfFirstFormat } from "../../node/catalog/first-format.ts";
+import { FormatUpgrade, isFirstFormat } from "../../node/catalog/first-format.ts";
 import { restoredWrites } from "../../node/catalog/founding.ts";
 import { isFileKey, isTaskKey, keyText } from "../../node/catalog/keys.ts";
-import { saysPresent } from "../../node/catalog/row-codec.ts";
+import { isPresentReplicaRow } from "../../node/catalog/row-codec.ts";
 import type { Row } from "../../node/catalog/tables.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { examples } from "../support/long-form.ts";
@@ -23,17 +23,17 @@ test("First format: a catalog of the first release becomes what its log comes to
       }
       const former = rowsOfFirstFormat([...catalog.rows.values()]);
       const view = viewOf(former);
-      assert.ok(isOfFirstFormat(view));
-      const change = new FormatChange(view);
+      assert.ok(isFirstFormat(view));
+      const change = new FormatUpgrade(view);
       const written: Row[] = [];
       for (const { from, before } of change.ranges) {
         const rows = former.filter(({ key }) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0);
         for (let at = 0; at < rows.length; at += rowsAtOnce)
-          written.push(...(change.rowsFor(rows.slice(at, at + rowsAtOnce)) as Row[]));
+          written.push(...(change.convert(rows.slice(at, at + rowsAtOnce)) as Row[]));
       }
-      written.push(change.lastRow as Row);
+      written.push(change.metaRow as Row);
       assert.deepEqual(textsOf(written), textsOf([...catalog.rows.values()]));
-      assert.ok(!isOfFirstFormat(viewOf(written)));
+      assert.ok(!isFirstFormat(viewOf(written)));
       for (const { key } of written) states.add(String(key[0]));
     }),
     { numRuns: examples(12, 300) },
@@ -50,8 +50,8 @@ test("First format: a backup of the first release founds the same group as one o
     for (const write of restoredWrites(viewOf(rows), founding([n1, n2]))) byKey.set(keyText(write.key), write as Row);
     return [...byKey.values()];
   };
-  const change = new FormatChange(viewOf(restored(former)));
-  const written = [...change.rowsFor(restored(former)), change.lastRow] as Row[];
+  const change = new FormatUpgrade(viewOf(restored(former)));
+  const written = [...change.convert(restored(former)), change.metaRow] as Row[];
   assert.deepEqual(textsOf(written), textsOf(restored([...catalog.rows.values()])));
 });
 
@@ -59,12 +59,12 @@ test("First format: a catalog that lacks the row of a file or of a task is damag
   const catalog = new TestCatalog();
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   const former = rowsOfFirstFormat([...catalog.rows.values()]);
-  const isTold = ({ key, value }: Row) => isFileKey(key) || (isTaskKey(key) && !saysPresent(value));
+  const isTold = ({ key, value }: Row) => isFileKey(key) || (isTaskKey(key) && !isPresentReplicaRow(value));
   assert.equal(former.filter(isTold).length, 2);
   for (const lost of former.filter(isTold)) {
-    const change = new FormatChange(viewOf(former));
-    change.rowsFor(former.filter((row) => row !== lost));
-    assert.throws(() => change.lastRow, { code: "catalog-damaged" });
+    const change = new FormatUpgrade(viewOf(former));
+    change.convert(former.filter((row) => row !== lost));
+    assert.throws(() => change.metaRow, { code: "catalog-damaged" });
   }
 });
 

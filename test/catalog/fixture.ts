@@ -32,7 +32,7 @@ import type {
   FileRecord,
   Founding,
   Holder,
-  MemberFacts,
+  MemberInfo,
   Outcome,
   Preconditions,
   Replica,
@@ -72,7 +72,7 @@ export function founding(members: readonly NodeId[], storageOnly: readonly NodeI
     clusterName: "test",
     level: currentLevel,
     members: members.map(
-      (node, i): MemberFacts => ({
+      (node, i): MemberInfo => ({
         id: node,
         incarnation: id<Incarnation>(100 + i),
         role: storageOnly.includes(node) ? "storage" : "voter",
@@ -194,7 +194,7 @@ export class TestCatalog implements CatalogView {
 
   write(writes: readonly Write[]): void {
     for (const { key, value } of writes) {
-      this.commands.written(key, value);
+      this.commands.onWrite(key, value);
       if (value === undefined) this.rows.delete(keyText(key));
       else this.rows.set(keyText(key), { key, value });
     }

@@ -4,10 +4,10 @@ import fc from "fast-check";
 import { type CommandId, logIndex, type NodeId } from "../../node/base/ids.ts";
 import { mayChangeMembers } from "../../node/catalog/codec.ts";
 import { encodeFields } from "../../node/catalog/fields.ts";
-import { foreseenMembers } from "../../node/catalog/foreseen-members.ts";
+import { pendingMembers } from "../../node/catalog/foreseen-members.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { isRecentCommand } from "../../node/catalog/recent-commands.ts";
-import { readGroup, readMembers } from "../../node/catalog/tables.ts";
+import { readCluster, readMembers } from "../../node/catalog/tables.ts";
 import { uuidToBytes } from "../../node/catalog/uuid-bytes.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { examples } from "../support/long-form.ts";
@@ -24,7 +24,7 @@ class RecordedCatalog extends TestCatalog {
   }
   group() {
     const { applied, configuration } = this.meta;
-    return { applied: applied.index, ...readGroup(this), configuration };
+    return { applied: applied.index, ...readCluster(this), configuration };
   }
 }
 
@@ -48,7 +48,7 @@ test("Foreseen members: wherever a catalog stands in its log, those that the res
             index > from.applied && (kind === "configuration" || (kind === "command" && mayChangeMembers(data))),
         );
         const added = readMembers(catalog).filter(({ life }) => from.members.every((member) => member.life !== life));
-        assert.deepEqual(lives(foreseenMembers(from, rest, () => false)), lives(added));
+        assert.deepEqual(lives(pendingMembers(from, rest, () => false)), lives(added));
         foreseen += added.length;
       }
     }),
@@ -69,7 +69,7 @@ test("Foreseen members: a node that may not be removed, since all others are dra
   assert.equal(catalog.apply({ type: "add-member", member }).type, "done");
   const deciding = catalog.log.filter(({ data }) => mayChangeMembers(data));
   assert.deepEqual(
-    foreseenMembers(before, deciding, () => false).map(({ id }) => id),
+    pendingMembers(before, deciding, () => false).map(({ id }) => id),
     ["n9"],
   );
 });
@@ -82,7 +82,7 @@ test("Foreseen members: a node that is too old for its group comes as far as the
   const newer: Entry = { ...raise, index: logIndex(raise.index + 1), data };
   const deciding = [raise, newer].filter((entry) => mayChangeMembers(entry.data));
   assert.deepEqual(
-    foreseenMembers(catalog.group(), deciding, () => false),
+    pendingMembers(catalog.group(), deciding, () => false),
     [],
   );
 });
@@ -93,10 +93,10 @@ test("Foreseen members: a repeated command counts once, also where its first cop
   const add = catalog.entry({ type: "add-member", member: facts });
   const before = catalog.group();
   const again = (entry: Entry): Entry => ({ ...entry, index: logIndex(entry.index + 1) });
-  assert.equal(foreseenMembers(before, [add, again(add)], () => false).length, 1);
+  assert.equal(pendingMembers(before, [add, again(add)], () => false).length, 1);
   catalog.applyEntries([add]);
   const forgotten = { ...catalog.group(), members: before.members };
   const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
-  assert.deepEqual(foreseenMembers(forgotten, [again(add)], isKnown), []);
-  assert.equal(foreseenMembers(forgotten, [again(add)], () => false).length, 1, "but for its id it would count");
+  assert.deepEqual(pendingMembers(forgotten, [again(add)], isKnown), []);
+  assert.equal(pendingMembers(forgotten, [again(add)], () => false).length, 1, "but for its id it would count");
 });

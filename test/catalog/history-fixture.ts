@@ -6,10 +6,10 @@ import { type HistoryEntry, isS3Version } from "../../node/catalog/history/entri
 import { entryOf } from "../../node/catalog/history/read-entry.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
-import { secretMark } from "../../node/catalog/secret-mark.ts";
+import { secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import type { Command, CommandOf, Outcome } from "../../node/catalog/types.ts";
 import { compareEntries, isCurrent, refOf } from "../../node/depot/history/reader.ts";
-import { isListed } from "../../node/depot/history/s3-find.ts";
+import { isListedByS3 } from "../../node/depot/history/s3-find.ts";
 import { allEvents, allFiles } from "./checker.ts";
 import { ann, count, deposit, id, n1, n2, n3, sha, type TestCatalog } from "./fixture.ts";
 
@@ -35,7 +35,7 @@ export function byKey(catalog: TestCatalog, can: Right, folder = "") {
   const secretHash = sha(`key ${serial}`);
   const key = { keyId: id<ClientId>(0x9000 + serial), secretHash, label: undefined, can, folder, endsAt: undefined };
   catalog.apply({ type: "add-key", clientId: ann, ...key, at: 1 });
-  return { provenBy: secretMark(secretHash) };
+  return { provenBy: secretFingerprint(secretHash) };
 }
 
 /** The current version, then the newest entry first. */
@@ -59,7 +59,7 @@ export function historyOf(catalog: TestCatalog, name: string): string {
 
 /** S3's deletion of the entry that it lists at this place, planned on the catalog as it is. */
 export function removalOf(catalog: TestCatalog, name: string, place: number): CommandOf<"remove-entry"> {
-  const [entry, next] = entriesOf(catalog, name).filter(isListed).slice(place);
+  const [entry, next] = entriesOf(catalog, name).filter(isListedByS3).slice(place);
   assert.ok(entry !== undefined);
   const hints = { next: next && refOf(next), wasLatest: place === 0 || undefined };
   return { type: "remove-entry", clientId: ann, name: parseFileName(name), entry: refOf(entry), ...hints, at: 7000 };

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { modifiedAtOf, originOf } from "../../node/catalog/file-changes.ts";
-import { PastFinder } from "../../node/catalog/history/past.ts";
+import { PointInTimeFinder } from "../../node/catalog/history/past.ts";
 import { followMoves } from "../../node/catalog/history/read-entry.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Command, FileCommand, FileRecord } from "../../node/catalog/types.ts";
 import { isCurrent } from "../../node/depot/history/reader.ts";
-import { isListed } from "../../node/depot/history/s3-find.ts";
+import { isListedByS3 } from "../../node/depot/history/s3-find.ts";
 import { checkCatalog } from "./checker.ts";
 import { ann, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "./fixture.ts";
 import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "./history-fixture.ts";
@@ -15,17 +15,17 @@ import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules 
 const name = "b/a";
 const versioned = () => setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
 const withUndo = () => setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
-const s3Delete = (fields: object = {}) => remove({ name, needsNoFile: true, ...fields });
+const s3Delete = (fields: object = {}) => remove({ name, allowsMissing: true, ...fields });
 const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ...fields });
 
 /** The number of the blob that the name held at each time. */
 function pastOf(catalog: TestCatalog, of: string, times: readonly number[]): readonly unknown[] {
   return times.map((at) => {
-    const finder = new PastFinder(at);
-    for (const entry of entriesOf(catalog, of)) if (!finder.take(entry)) break;
-    const { past } = finder;
-    return typeof past === "string" ? past : (followMoves(catalog, ann, past, () => true)?.blob.blobId ?? "lost");
+    const finder = new PointInTimeFinder(at);
+    for (const entry of entriesOf(catalog, of)) if (!finder.visit(entry)) break;
+    const { result } = finder;
+    return typeof result === "string" ? result : (followMoves(catalog, ann, result, () => true)?.blob.blobId ?? "lost");
   });
 }
 
@@ -248,9 +248,9 @@ test("History: after any commands, S3's latest entry is the current file or a ma
       const catalog = versioned();
       const adder = byKey(catalog, "add");
       for (const [at, [kind, one, other, pick, flag]] of steps.entries()) {
-        const listed = entriesOf(catalog, one).filter(isListed);
+        const listed = entriesOf(catalog, one).filter(isListedByS3);
         if (kind < 3) put(catalog, one, `${pick}`, at + 1, flag && catalog.file(one) === undefined ? adder : {});
-        if (kind === 3) catalog.apply(remove({ name: one, needsNoFile: flag || undefined }));
+        if (kind === 3) catalog.apply(remove({ name: one, allowsMissing: flag || undefined }));
         if (kind === 4) catalog.apply(move(one, other));
         if (kind === 5) catalog.apply(restore(one, 1 + ((pick * 7) % (at + 1)), { within: "" }));
         if (kind === 6) setRules(catalog, "b/", { s3Versions: flag ? "enabled" : "suspended" });
@@ -258,7 +258,7 @@ test("History: after any commands, S3's latest entry is the current file or a ma
         if (kind > 7 && listed.length > 0) catalog.apply(removalOf(catalog, one, pick % listed.length));
         checkCatalog(catalog);
         for (const each of ["b/a", "b/c"]) {
-          const entries = entriesOf(catalog, each).filter(isListed);
+          const entries = entriesOf(catalog, each).filter(isListedByS3);
           const [latest] = entries;
           assert.ok(latest === undefined || latest.type === "marker" || isCurrent(latest), historyOf(catalog, each));
           const isNull = entries.map((entry) => (entry.type === "marker" ? entry : entry.record).s3Version !== "own");

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type NodeId, staged } from "../../node/base/ids.ts";
-import { countPresent, growHolders, moveHolder, settleHolders, trimHolders } from "../../node/catalog/holders.ts";
+import { countPresent, growHolders, moveHolder, reconcileHolders, trimHolders } from "../../node/catalog/holders.ts";
 import { recountHolders } from "../../node/catalog/replica-count.ts";
-import { readGroup } from "../../node/catalog/tables.ts";
+import { readCluster } from "../../node/catalog/tables.ts";
 import type { FileRecord, Holder } from "../../node/catalog/types.ts";
 import { count, founding, nodes, TestCatalog } from "./fixture.ts";
 
-const group = readGroup(new TestCatalog(founding(nodes(6))));
+const group = readCluster(new TestCatalog(founding(nodes(6))));
 const { members } = group;
 
 function holders(...texts: string[]): Holder[] {
@@ -53,8 +53,8 @@ test("Holders: a count that is lowered leaves a replica on a node that is up, al
   const emptied = { ...group, members: draining };
   assert.deepEqual(recountHolders(whole, count(1), up, emptied), whole.holders, "n2 may be down");
   assert.deepEqual(recountHolders(whole, count(1), ["n2", "n1"] as NodeId[], emptied), holders("n2"));
-  assert.deepEqual(settleHolders({ ...whole, replicas: count(1) }, up, emptied), whole.holders);
-  assert.deepEqual(settleHolders({ ...whole, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
+  assert.deepEqual(reconcileHolders({ ...whole, replicas: count(1) }, up, emptied), whole.holders);
+  assert.deepEqual(reconcileHolders({ ...whole, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
   const holdersThen = moveHolder(whole, { from: "n1" as NodeId, to: "n3" as NodeId }, members);
   const moving = { ...whole, holders: holdersThen } as FileRecord;
   assert.deepEqual(recountHolders(moving, count(1), up, group), holders("n1"), "it is moved no more");
@@ -62,8 +62,8 @@ test("Holders: a count that is lowered leaves a replica on a node that is up, al
 
 test("Holders: those that settle keep the replica of a node that is up before that of one that may be down", () => {
   const surplus = { holders: holders("n1", "n2", "n3"), replicas: count(1) };
-  assert.deepEqual(settleHolders(surplus, ["n3"] as NodeId[], group), holders("n3"));
-  assert.deepEqual(settleHolders(surplus, [], group), holders("n1"));
+  assert.deepEqual(reconcileHolders(surplus, ["n3"] as NodeId[], group), holders("n3"));
+  assert.deepEqual(reconcileHolders(surplus, [], group), holders("n1"));
 });
 
 const anyHolders = fc
@@ -102,7 +102,7 @@ test("Holders: growing keeps what is there and reaches the wanted number with di
 
 test("Holders: what is not made yet goes to those ranked, and without a ranking stays with those who were asked", () => {
   const settle = (ranking: readonly string[], ...texts: string[]) =>
-    settleHolders({ holders: holders(...texts), replicas: count(2) }, ranking as NodeId[], group);
+    reconcileHolders({ holders: holders(...texts), replicas: count(2) }, ranking as NodeId[], group);
   assert.deepEqual(settle(["n3"], "n1?", "n2"), holders("n2", "n3?"));
   assert.deepEqual(settle(["n2", "n1", "n3"], "n1?", "n2"), holders("n2", "n1?"));
   assert.deepEqual(settle([], "n4?", "n2"), holders("n2", "n4?"));

@@ -3,16 +3,21 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type CommandId, type LogIndex, logIndex } from "../../node/base/ids.ts";
-import { readAnswer } from "../../node/catalog/answers.ts";
-import { readBatchAnswer } from "../../node/catalog/batch-answers.ts";
+import { readStoredResponse } from "../../node/catalog/answers.ts";
+import { readBatchResponse } from "../../node/catalog/batch-answers.ts";
 import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
 import { commandRing } from "../../node/catalog/journal/ring.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { commandLike, fetchIndexOfCommand, indexOfCommand, newestCommand } from "../../node/catalog/recent-commands.ts";
+import {
+  fetchIndexOfCommand,
+  findCommandByPrefix,
+  indexOfCommand,
+  newestCommand,
+} from "../../node/catalog/recent-commands.ts";
 import type { Command, FileCommand } from "../../node/catalog/types.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { grantTo } from "../support/grants.ts";
 import { checkCatalog } from "./checker.ts";
@@ -20,14 +25,14 @@ import { ann, atLevel3, deposit, n1, n2, onlyOne, remove, TestCatalog } from "./
 
 const file = { clientId: ann, name: parseFileName("a") };
 const raise: Command = { type: "raise-level", level: currentLevel };
-const answered = remove({ keepsAnswer: true });
+const answered = remove({ storesResponse: true });
 const ringEntries = commandRing.slots * commandRing.blockEntries;
 const newId = () => randomUUID() as CommandId;
 
 /** Its answer is too long for the journal. */
 function longBatch(firstBlob: number): Command {
   const commands = [0, 1, 2].map((at) => deposit("x", firstBlob + at, [n1], { name: `${firstBlob + at}`.padEnd(500) }));
-  return { type: "batch", commands: commands as FileCommand[], keepsAnswer: true };
+  return { type: "batch", commands: commands as FileCommand[], storesResponse: true };
 }
 
 function decide(catalog: TestCatalog, command: Command, id = newId()): { id: CommandId; index: LogIndex } {
@@ -52,9 +57,9 @@ test("Journal: a command is known, with its answer, for a whole window, wherever
     skip(catalog, commandWindowEntries - 100);
     while (catalog.next <= index + commandWindowEntries) decide(catalog, answered);
     assert.equal(indexOfCommand(catalog, id), index);
-    assert.equal(readAnswer(catalog, index, file)?.type, "refused");
+    assert.equal(readStoredResponse(catalog, index, file)?.type, "refused");
     for (let more = 0; more < 64; more++) decide(catalog, answered);
-    assert.deepEqual([indexOfCommand(catalog, id), readAnswer(catalog, index, file)], [undefined, undefined]);
+    assert.deepEqual([indexOfCommand(catalog, id), readStoredResponse(catalog, index, file)], [undefined, undefined]);
     checkCatalog(catalog);
   }
 });
@@ -63,7 +68,7 @@ test("Journal: a long answer has a row of its own, which goes when its command i
   const catalog = new TestCatalog();
   const { index } = decide(catalog, longBatch(1));
   assert.deepEqual([rowsIn(catalog, 0x58), rowsIn(catalog, 0x5a)], [1, 0]);
-  assert.equal(readBatchAnswer(catalog, index)?.size, 3);
+  assert.equal(readBatchResponse(catalog, index)?.size, 3);
   skip(catalog, ringEntries);
   decide(catalog, remove());
   assert.equal(rowsIn(catalog, 0x58), 0);
@@ -76,7 +81,7 @@ test("Journal: a forgotten command leaves the long answer that has taken the key
   const { index } = decide(catalog, longBatch(10));
   skip(catalog, 64);
   decide(catalog, remove());
-  assert.equal(readBatchAnswer(catalog, index)?.size, 3);
+  assert.equal(readBatchResponse(catalog, index)?.size, 3);
 });
 
 test("Journal: rows and results do not depend on the batches, also where ids return while their blocks are replaced", () => {
@@ -118,11 +123,11 @@ test("Journal: the index finds what a search of all rows finds, also when it is 
     decide(catalog, remove(), id);
   }
   const rebuilt = new CommandIndex();
-  for (const { key, value } of catalog.rows.values()) rebuilt.written(key, value);
+  for (const { key, value } of catalog.rows.values()) rebuilt.onWrite(key, value);
   const withoutIndex = { get: (key: Uint8Array) => catalog.get(key) };
   for (const id of ids.filter((_, at) => at % 7 === 0))
     for (const firstBytes of [12, 16]) {
-      const found = commandLike(withoutIndex, id, firstBytes);
+      const found = findCommandByPrefix(withoutIndex, id, firstBytes);
       assert.deepEqual([catalog.commands.find(id, firstBytes), rebuilt.find(id, firstBytes)], [found, found]);
     }
   const known = ids.filter((id) => indexOfCommand(catalog, id) !== undefined);
@@ -130,7 +135,7 @@ test("Journal: the index finds what a search of all rows finds, also when it is 
 });
 
 test("Journal: a row that ends in the middle of a record is damage", () => {
-  assert.throws(() => new CommandIndex().written(commandRing.keyOf(0), Buffer.alloc(24)), { code: "catalog-damaged" });
+  assert.throws(() => new CommandIndex().onWrite(commandRing.keyOf(0), Buffer.alloc(24)), { code: "catalog-damaged" });
 });
 
 test("Journal: the newest command is found, and found again in the rows of another node, at either level", async () => {
@@ -151,10 +156,16 @@ test("Journal: the newest command is found, and found again in the rows of anoth
 test("Migration: commands and Idempotency-Keys from before level 4 are recognised and answered after it", () => {
   const catalog = atLevel3();
   const request = () =>
-    new RequestCommands({ grant: grantTo({ clientId: ann }), ...file, verb: "deposit", key: "k", said: "" });
+    new RequestIdempotency({
+      grant: grantTo({ clientId: ann }),
+      ...file,
+      operation: "deposit",
+      key: "k",
+      fingerprint: "",
+    });
   const first = request();
-  assert.equal(first.former(catalog), undefined);
-  const entry = catalog.entry(deposit("x", 1, [n1, n2], { keepsAnswer: true }), first.next());
+  assert.equal(first.storedResponse(catalog), undefined);
+  const entry = catalog.entry(deposit("x", 1, [n1, n2], { storesResponse: true }), first.next());
   const { outcome } = onlyOne(catalog.applyEntries([entry]).results);
   const batch = decide(catalog, longBatch(10));
   catalog.apply(remove());
@@ -165,9 +176,9 @@ test("Migration: commands and Idempotency-Keys from before level 4 are recognise
   assert.equal(results.length, 1, "the duplicate behind the raise is passed over");
   assert.deepEqual(catalog.applyEntries([{ ...entry, index: catalog.next }]).results, []);
   assert.equal(catalog.file(), undefined);
-  assert.deepEqual(request().former(catalog), outcome);
+  assert.deepEqual(request().storedResponse(catalog), outcome);
   assert.equal(indexOfCommand(catalog, batch.id), batch.index);
-  assert.equal(readBatchAnswer(catalog, batch.index)?.size, 3);
+  assert.equal(readBatchResponse(catalog, batch.index)?.size, 3);
   assert.equal(rowsIn(catalog, 0x50), 0);
   checkCatalog(catalog);
 

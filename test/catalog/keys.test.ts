@@ -6,12 +6,12 @@ import { type BlobId, type ClientId, type NodeId } from "../../node/base/ids.ts"
 import type { KeyRange } from "../../node/catalog/key-space.ts";
 import {
   afterFilePrefix,
+  allRowsRange,
   blobKey,
   blobRange,
   clientKey,
   clientRange,
   commandKey,
-  everyRow,
   fileKey,
   fileRange,
   membersKey,
@@ -80,7 +80,7 @@ test("Keys: each table is one range, and the meta row comes after them all", () 
     metaKey,
   ];
   assert.deepEqual(rows.toSorted(Buffer.compare), rows);
-  for (const key of rows) assert.ok(contains(everyRow, key));
+  for (const key of rows) assert.ok(contains(allRowsRange, key));
 });
 
 test("Keys: fileRange holds exactly the client's names with the prefix, after `after`", () => {

@@ -12,11 +12,11 @@ import { anyFile } from "./arbitraries.ts";
 /** Every field, those too that are decoded when they are asked for. */
 function allOf(file: FileRecord): unknown {
   const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = file;
-  const { modifiedAt, attributes, hasUsualCount, origin, earlier, ended, renewedAt } = file;
+  const { modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt } = file;
   const { blobId, sizeBytes, sha256 } = blob;
   const facts = { blobId, sizeBytes, sha256 };
   const record = { clientId, name, blob: facts, contentType, replicas, version, createdAt, updatedAt, holders };
-  return { ...record, modifiedAt, attributes, hasUsualCount, origin, earlier, ended, renewedAt };
+  return { ...record, modifiedAt, attributes, hasUsualCount: hasDefaultCount, origin, earlier, ended, renewedAt };
 }
 
 test("List: a file is read from its row as it is everywhere else", () => {

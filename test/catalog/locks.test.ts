@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { BlobId } from "../../node/base/ids.ts";
 import type { FileAttributes } from "../../node/catalog/attributes.ts";
 import { fileRange } from "../../node/catalog/keys.ts";
-import { formerNames, parseFileName } from "../../node/catalog/names.ts";
+import { noncurrentPrefixOf, parseFileName } from "../../node/catalog/names.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
@@ -19,7 +19,7 @@ function put(catalog: TestCatalog, content: string, blob: number, fields: object
 }
 /** The only former version of the name. */
 function former(catalog: TestCatalog): FileRecord {
-  const records = catalog.range(fileRange(ann, formerNames(name), undefined)).map(fileOfRow);
+  const records = catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
   assert.equal(records.length, 1);
   return records[0] as FileRecord;
 }
@@ -71,7 +71,7 @@ test("Locks: the same bytes mend a lost file, and keep its lock", () => {
   catalog.apply({ type: "set-rules", clientId: ann, folder: "", s3Versions: "enabled", hasLocks: true, retention });
   put(catalog, "one", 2, { isNewVersion: undefined });
   assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.attributes], [id(2), attributes]);
-  assert.equal(catalog.range(fileRange(ann, formerNames(name), undefined)).length, 0);
+  assert.equal(catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).length, 0);
 });
 
 test("Locks: the same bytes, sent again by a client that knows of no locks, are locked as before", () => {

@@ -4,8 +4,8 @@ import fc from "fast-check";
 import type { NodeId } from "../../node/base/ids.ts";
 import { type Candidate, rankNodes } from "../../node/catalog/placement.ts";
 
-function candidate(node: string, weight: number, zone = "z", door = false): Candidate {
-  return { node: node as NodeId, zone, weight, door };
+function candidate(node: string, weight: number, zone = "z", isCoordinator = false): Candidate {
+  return { node: node as NodeId, zone, weight, isCoordinator };
 }
 
 /** How often each node is among the first `replicas` of many keys. */
@@ -27,7 +27,7 @@ const anyCandidates = fc.uniqueArray(
     node: fc.constantFrom("n1", "n2", "n3", "n4", "n5", "n6", "n7").map((node) => node as NodeId),
     zone: fc.constantFrom("a", "b", "c"),
     weight: fc.integer({ min: 1, max: 10 ** 12 }),
-    door: fc.constant(false),
+    isCoordinator: fc.constant(false),
   }),
   { selector: ({ node }) => node, minLength: 1 },
 );

@@ -6,8 +6,8 @@ import {
   type PublicationChange,
   type PublicName,
   parsePublicName,
-  readOwner,
   readPublications,
+  readPublicNameOwner,
 } from "../../node/catalog/publications.ts";
 import type { Command } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
@@ -31,10 +31,10 @@ test("Publications: the first client that asks for a public name has it, until i
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
   const byBob = publish(bob, "photos/", { name: photos, reads: ["*"] });
   assert.equal(refusal(catalog.apply(byBob)), "precondition-failed");
-  assert.deepEqual([readOwner(catalog, photos), readPublications(catalog, bob)], [ann, []]);
+  assert.deepEqual([readPublicNameOwner(catalog, photos), readPublications(catalog, bob)], [ann, []]);
   catalog.apply(publish(ann, "photos/", { name: null }));
   catalog.apply(byBob);
-  assert.deepEqual([readOwner(catalog, photos), readPublications(catalog, ann)], [bob, []]);
+  assert.deepEqual([readPublicNameOwner(catalog, photos), readPublications(catalog, ann)], [bob, []]);
   checkCatalog(catalog);
 });
 
@@ -44,10 +44,10 @@ test("Publications: a change leaves what it does not name, and where only the na
   catalog.apply(publish(ann, "site/", { name: site, lists: [""], indexPage: null }));
   const published = () => readFolder(catalog, ann, "site/")?.publication;
   assert.deepEqual(published(), { name: site, reads: ["*"], lists: [""] });
-  assert.deepEqual([readOwner(catalog, photos), readOwner(catalog, site)], [undefined, ann]);
+  assert.deepEqual([readPublicNameOwner(catalog, photos), readPublicNameOwner(catalog, site)], [undefined, ann]);
   assert.equal(refusal(catalog.apply(publish(ann, "other/", { name: site, reads: [""] }))), "precondition-failed");
   catalog.apply(publish(ann, "site/", { reads: null, lists: null }));
-  assert.deepEqual([published(), readOwner(catalog, site)], [undefined, undefined]);
+  assert.deepEqual([published(), readPublicNameOwner(catalog, site)], [undefined, undefined]);
   catalog.apply(publish(ann, "site/", { reads: ["*"] }));
   assert.equal(published(), undefined, "a folder without a name is not public");
 });
@@ -63,7 +63,7 @@ test("Publications at level 3: a client that is removed leaves its public names 
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
   catalog.apply(publish(ann, "site/", { name: site, readsMarked: true }));
   catalog.apply({ type: "remove-client", clientId: ann, at: 9 });
-  assert.deepEqual([readOwner(catalog, photos), readOwner(catalog, site)], [undefined, undefined]);
+  assert.deepEqual([readPublicNameOwner(catalog, photos), readPublicNameOwner(catalog, site)], [undefined, undefined]);
   assert.deepEqual(readPublications(catalog, ann), []);
 });
 

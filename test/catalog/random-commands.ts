@@ -1,7 +1,7 @@
 /** Random walks of a catalog: deposits, edits, removals, reports and fences that mostly fit its state. */
 import fc from "fast-check";
 import { type LogIndex, type NodeId, staged } from "../../node/base/ids.ts";
-import { namesIn } from "../../node/catalog/command-layouts.ts";
+import { namesChangedBy } from "../../node/catalog/command-layouts.ts";
 import type { FileName } from "../../node/catalog/names.ts";
 import { fileTag } from "../../node/catalog/preconditions.ts";
 import { parsePublicName } from "../../node/catalog/publications.ts";
@@ -84,8 +84,8 @@ const removeStep = fc
     clientId: anyClient,
     name: anyName,
     preconditions: anyPreconditions,
-    isForGood: fc.constantFrom(undefined, true as const),
-    needsNoFile: fc.constantFrom(undefined, true as const),
+    isPermanent: fc.constantFrom(undefined, true as const),
+    allowsMissing: fc.constantFrom(undefined, true as const),
   })
   .map((fields): Step => ({ type: "command", make: () => remove(fields) }));
 const rulesStep = fc
@@ -125,7 +125,7 @@ export const anyFileCommands: fc.Arbitrary<readonly (readonly FileCommand[])[]> 
       const taken = new Set<string>();
       return steps.flatMap((step) => {
         const command = step.type === "command" ? (step.make((serial += 1)) as FileCommand) : undefined;
-        const names = command === undefined ? [] : namesIn(command);
+        const names = command === undefined ? [] : namesChangedBy(command);
         if (command === undefined || names.some((name) => taken.has(name))) return [];
         for (const name of names) taken.add(name);
         return command;

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../node/base/ids.ts";
 import { rulesOf } from "../../node/catalog/folders/lookup.ts";
-import { keptFor } from "../../node/catalog/history/entries.ts";
+import { historyRetentionMs } from "../../node/catalog/history/entries.ts";
 import { fileRange } from "../../node/catalog/keys.ts";
-import { type FileName, formerNames, parseFileName } from "../../node/catalog/names.ts";
-import { forEverMs, type RulesChange, type S3Versions } from "../../node/catalog/rules.ts";
+import { type FileName, noncurrentPrefixOf, parseFileName } from "../../node/catalog/names.ts";
+import { foreverMs, type RulesChange, type S3Versions } from "../../node/catalog/rules.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord, Outcome } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
@@ -22,7 +22,7 @@ function put(catalog: TestCatalog, content: string, blob: number, fields = {}): 
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
 function formers(catalog: TestCatalog): readonly FileRecord[] {
-  return catalog.range(fileRange(ann, formerNames(name), undefined)).map(fileOfRow);
+  return catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
 }
 /** The former versions as S3 names them, the newest first. */
 function shown(catalog: TestCatalog): readonly (string | undefined)[] {
@@ -81,7 +81,7 @@ test("S3's versions: the null version from before is over as soon as another con
     assert.deepEqual(shown(catalog), ["null"]);
     arrive(catalog);
     assert.deepEqual(shown(catalog), [id(2), "over"]);
-    catalog.apply(remove({ name, isForGood: true }));
+    catalog.apply(remove({ name, isPermanent: true }));
     assert.deepEqual(shown(catalog), [id(2), "over"]);
     checkCatalog(catalog);
   }
@@ -143,7 +143,8 @@ test("S3's versions: they stay for ever, and what S3 does not show as long as th
   const catalog = atLevel3();
   const rules = (folder: string, change: RulesChange) =>
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
-  const keeps = () => formers(catalog).map((file) => keptFor(rulesOf(catalog, { clientId: ann, name }), file));
+  const keeps = () =>
+    formers(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
   rules("", { keepFormerMs: 7 });
   for (const blob of [1, 2]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "enabled" });
@@ -151,13 +152,13 @@ test("S3's versions: they stay for ever, and what S3 does not show as long as th
   rules("photos/", { s3Versions: "suspended" });
   for (const blob of [5, 6]) put(catalog, `content ${blob}`, blob);
   assert.deepEqual(shown(catalog), ["over", id(4), id(3), "over", undefined]);
-  assert.deepEqual(keeps(), [7, forEverMs, forEverMs, 7, 7]);
+  assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
   rules("photos/", { keepFormerMs: 9 });
   assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket says it");
   rules("", { keepFormerMs: null });
   rules("photos/", { keepFormerMs: null });
   put(catalog, "content 7", 7);
-  assert.deepEqual(keeps(), [0, forEverMs, forEverMs, 0, 0], "nothing keeps what ends now");
+  assert.deepEqual(keeps(), [0, foreverMs, foreverMs, 0, 0], "nothing keeps what ends now");
 });
 
 test("S3's versions: one with an id stays when the same bytes come after they were switched off again", () => {
@@ -179,7 +180,7 @@ test("S3's versions: they stay when the rules that the folder had besides are re
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, keepFormerMs: null });
   put(catalog, "two", 2);
   assert.deepEqual(shown(catalog), [id(1)]);
-  assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, forEverMs);
+  assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, foreverMs);
 });
 
 test("S3's versions: one that comes back in the place of another, which goes for good, is the same one", () => {
@@ -192,7 +193,10 @@ test("S3's versions: one that comes back in the place of another, which goes for
   assert.equal(back(2).type, "edited");
   const now = catalog.file(name);
   assert.deepEqual([now?.blob.blobId, now?.s3Version, shown(catalog)], [id(1), "own", []]);
-  assert.equal(refusal(catalog.apply(remove({ name, blobId: id<BlobId>(2), isForGood: true }))), "precondition-failed");
+  assert.equal(
+    refusal(catalog.apply(remove({ name, blobId: id<BlobId>(2), isPermanent: true }))),
+    "precondition-failed",
+  );
   checkCatalog(catalog);
 });
 
@@ -224,7 +228,7 @@ test("S3's versions: the one before a delete marker is not the file again where 
   put(catalog, "two", 2);
   catalog.apply(remove({ name }));
   const back = (fields: object) =>
-    catalog.apply(onFormer(edit({ newName: name, replacesNone: true, ...fields }), former(catalog, 1)));
+    catalog.apply(onFormer(edit({ newName: name, noOverwrite: true, ...fields }), former(catalog, 1)));
   assert.equal(refusal(back({ seen })), "precondition-failed");
   assert.equal(back({ seen: catalog.meta.applied.index }).type, "edited");
   checkCatalog(catalog);
@@ -247,12 +251,12 @@ test("Locks: a locked version outlives every command, with and without rules", (
     const catalog = bucketWith("enabled");
     put(catalog, "one", 1, { attributes });
     const isRefused = (command: Command) => assert.equal(refusal(catalog.apply(command)), "forbidden", command.type);
-    isRefused(remove({ name, isForGood: true, mayShorten: true }));
+    isRefused(remove({ name, isPermanent: true, bypassesGovernance: true }));
     isRefused(edit({ name, newName: parseFileName("elsewhere") }));
     catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: null, s3Versions: null });
     put(catalog, "one", 2);
     assert.deepEqual(shown(catalog), [id(1)], "the same bytes do not take its lock away");
-    isRefused(onFormer(remove({ isForGood: true, mayShorten: true }), former(catalog)));
+    isRefused(onFormer(remove({ isPermanent: true, bypassesGovernance: true }), former(catalog)));
     isRefused(onFormer(remove(), former(catalog)));
     assert.equal(catalog.apply(onFormer(edit({ newName: name }), former(catalog))).type, "edited");
     put(catalog, "three", 3);
@@ -276,7 +280,7 @@ test("Locks: a former version that is ended in spite of its retention is gone, a
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1, { attributes: { retention: governance } });
   put(catalog, "two", 2);
-  assert.equal(catalog.apply(onFormer(remove({ mayShorten: true }), former(catalog))).type, "done");
+  assert.equal(catalog.apply(onFormer(remove({ bypassesGovernance: true }), former(catalog))).type, "done");
   assert.deepEqual(formers(catalog), []);
   checkCatalog(catalog);
 });

@@ -2,9 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { originOf } from "../../node/catalog/file-changes.ts";
-import { endingRange } from "../../node/catalog/history/keys.ts";
+import { expiryRange } from "../../node/catalog/history/keys.ts";
 import { fileRange } from "../../node/catalog/keys.ts";
-import { formerName, formerNames, formerNamesOf, nameBefore, parseFileName } from "../../node/catalog/names.ts";
+import {
+  noncurrentName,
+  noncurrentPrefixOf,
+  noncurrentPrefixOfName,
+  originalName,
+  parseFileName,
+} from "../../node/catalog/names.ts";
 import { fileOfRow } from "../../node/catalog/tables.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
@@ -35,8 +41,8 @@ function keeping(): TestCatalog {
 
 /** Former versions as text, the newest of each name first: `kept/a x replaced`. */
 function formerIn(catalog: TestCatalog, contents: readonly string[], prefix = ""): readonly string[] {
-  return formerFiles(catalog, formerNames(prefix)).map(({ name, blob, ended }) => {
-    return `${nameBefore(name)} ${contents.find((content) => sha(content) === blob.sha256)} ${ended?.how}`;
+  return formerFiles(catalog, noncurrentPrefixOf(prefix)).map(({ name, blob, ended }) => {
+    return `${originalName(name)} ${contents.find((content) => sha(content) === blob.sha256)} ${ended?.how}`;
   });
 }
 function formerFiles(catalog: TestCatalog, prefix: string): readonly FileRecord[] {
@@ -53,19 +59,19 @@ test("Former versions: what is replaced or removed stays, with its replicas, whe
   }
   assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two removed", "kept/a one replaced"]);
   assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n2, 1)], ["present", "doomed"]);
-  assert.deepEqual([catalog.client()?.files, catalog.client()?.former], [0, { files: 2, bytes: 6 }]);
+  assert.deepEqual([catalog.client()?.files, catalog.client()?.noncurrent], [0, { files: 2, bytes: 6 }]);
   checkCatalog(catalog);
 });
 
 test("Former versions: those of a name stand together, the newest first, and in the order of the names", () => {
   const names = ["a", "a/b", "a\u0001", "ab"].map(parseFileName);
-  const stored = names.flatMap((name) => [9, 3].map((version) => formerName(name, version as never)));
+  const stored = names.flatMap((name) => [9, 3].map((version) => noncurrentName(name, version as never)));
   const bytes = (name: string) => Buffer.from(name);
   assert.deepEqual(
     stored.toSorted((one, other) => Buffer.compare(bytes(one), bytes(other))),
     [...stored.slice(0, 2), ...stored.slice(4, 6), ...stored.slice(2, 4), ...stored.slice(6)],
   );
-  const own = formerNamesOf(names[0] as (typeof names)[0]);
+  const own = noncurrentPrefixOfName(names[0] as (typeof names)[0]);
   assert.deepEqual(
     stored.filter((name) => name.startsWith(own)),
     stored.slice(0, 2),
@@ -99,7 +105,7 @@ test("Former versions: one comes back as the file, in the place of what stands t
   const name = parseFileName("kept/a");
   const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
   catalog.deposited(deposit("two", 2, [n1, n2], { name }));
-  const former = formerName(name, record.version);
+  const former = noncurrentName(name, record.version);
   const back: Command = { ...(edit({ newName: name }) as Extract<Command, { type: "edit" }>), name: former };
   assert.equal(catalog.apply(back).type, "edited");
   const now = catalog.file(name);
@@ -114,7 +120,7 @@ test("Former versions: one comes back as the file, in the place of what stands t
 test("Former versions: what is removed for good, or had no replica left, stays in none", () => {
   const catalog = keeping();
   catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
-  catalog.apply(remove({ name: "kept/a", isForGood: true }));
+  catalog.apply(remove({ name: "kept/a", isPermanent: true }));
   catalog.deposited(deposit("two", 2, [n1], { name: "kept/b", replicas: count(1) }));
   catalog.apply(report(n1, 2, "lost"));
   catalog.deposited(deposit("three", 3, [n2], { name: "kept/b" }));
@@ -129,13 +135,13 @@ test("Former versions: they are repaired like files, and end when their names ar
   catalog.apply(remove({ name }));
   catalog.apply(report(n1, 1, "lost"));
   catalog.apply(made(n1, 1, 9));
-  const [former] = formerFiles(catalog, formerNames(name));
+  const [former] = formerFiles(catalog, noncurrentPrefixOf(name));
   assert.ok(former);
   assert.equal(holdersText(former), "n1 n2");
-  assert.equal(catalog.range(endingRange(ann)).length, 1);
+  assert.equal(catalog.range(expiryRange(ann)).length, 1);
   catalog.apply({ ...(remove() as Extract<Command, { type: "remove" }>), name: former.name });
-  assert.deepEqual([formerFiles(catalog, formerNames("")), catalog.range(endingRange(ann))], [[], []]);
-  assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.former], ["doomed", undefined]);
+  assert.deepEqual([formerFiles(catalog, noncurrentPrefixOf("")), catalog.range(expiryRange(ann))], [[], []]);
+  assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.noncurrent], ["doomed", undefined]);
   checkCatalog(catalog);
 });
 
@@ -147,7 +153,7 @@ test("Former versions: a file without any replica takes the place of no other", 
   catalog.deposited(deposit("three", 3, [n1], { name: "b" }));
   for (const blob of [1, 3]) catalog.apply(report(n1, blob, "lost"));
   const back = edit({ newName: name }) as Extract<Command, { type: "edit" }>;
-  for (const lost of [formerName(name, record.version), parseFileName("b")])
+  for (const lost of [noncurrentName(name, record.version), parseFileName("b")])
     assert.equal(refusal(catalog.apply({ ...back, name: lost })), "precondition-failed");
   assert.deepEqual(catalog.file(name), standing);
 });
@@ -159,7 +165,7 @@ test("Former versions: one comes back only as far as the client's quota has room
   const { record } = catalog.deposited(deposit("12345678", 1, [n1, n2], { name }));
   catalog.apply(remove({ name }));
   catalog.deposited(deposit("12345", 2, [n1, n2], { name: "kept/b" }));
-  const former = formerName(parseFileName(name), record.version);
+  const former = noncurrentName(parseFileName(name), record.version);
   const back: Command = {
     ...(edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>),
     name: former,
@@ -174,7 +180,9 @@ test("Former versions: one that comes back is public only if the file that it re
   const catalog = keeping();
   const name = "kept/a";
   const isPublicAgain = () => {
-    const [former] = formerFiles(catalog, formerNames(name)).filter(({ attributes }) => attributes?.isPublic === true);
+    const [former] = formerFiles(catalog, noncurrentPrefixOf(name)).filter(
+      ({ attributes }) => attributes?.isPublic === true,
+    );
     assert.ok(former !== undefined);
     const back = edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>;
     catalog.apply({ ...back, name: former.name });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../node/base/ids.ts";
-import { agesFrom } from "../../node/catalog/file-changes.ts";
+import { ageStartOf } from "../../node/catalog/file-changes.ts";
 import { foldersIn, rulesIn } from "../../node/catalog/folders/lookup.ts";
 import { recordTag } from "../../node/catalog/preconditions.ts";
-import { ruleWork } from "../../node/catalog/rule-work.ts";
-import { type FolderRules, markOfRules, type RulesChange, readRules, rulesFor } from "../../node/catalog/rules.ts";
+import { dueRuleAction } from "../../node/catalog/rule-work.ts";
+import { type FolderRules, type RulesChange, readRules, rulesDigest, rulesFor } from "../../node/catalog/rules.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import { checkCatalog } from "./checker.ts";
 import { ann, atLevel3, count, deposit, edit, ifMatch, n1, n2, n3, refusal, remove, TestCatalog } from "./fixture.ts";
@@ -37,7 +37,7 @@ test("Rules: a change leaves the kinds that it does not name, and null removes o
 test("Rules at level 3: all folders are changed at once, or none where something was changed meanwhile", () => {
   const catalog = atLevel3();
   const replace = (seen: readonly FolderRules[], all: readonly FolderRules[]) =>
-    catalog.apply({ type: "replace-rules", clientId: ann, seen: markOfRules(seen), rules: all });
+    catalog.apply({ type: "replace-rules", clientId: ann, seen: rulesDigest(seen), rules: all });
   const first = [{ folder: "a/", removeAfterMs: 5 }];
   const second = [
     { folder: "a/", keepFormerMs: 5 },
@@ -107,10 +107,10 @@ test("Rules: a count that is asked for stays, also one that the file has already
 test("Rules: what is due depends on when the file last changed for its readers", () => {
   const all = { replicas: count(3), later: { afterMs: dayMs, replicas: count(1) }, removeAfterMs: 9 * dayMs };
   const { name, blob } = new TestCatalog().deposited(deposit("x", 1, [n1, n2])).record;
-  const due = (days: number, replicas: number, file: Partial<FileRecord> = { hasUsualCount: true }) => {
+  const due = (days: number, replicas: number, file: Partial<FileRecord> = { hasDefaultCount: true }) => {
     const times = { updatedAt: 5 * dayMs, modifiedAt: dayMs };
     const facts = { name, blob, replicas: replicas as ReplicaCount, ...times, ...file };
-    return ruleWork(all, facts, { nowMs: dayMs + days * dayMs, mostReplicas: 3 });
+    return dueRuleAction(all, facts, { nowMs: dayMs + days * dayMs, maxReplicas: 3 });
   };
   assert.deepEqual(due(0, 2), { type: "recount", replicas: 3 });
   assert.equal(due(0, 3), undefined);
@@ -123,7 +123,7 @@ test("Rules: whole days end with the next midnight (UTC), and parts of them to t
   const noonMs = dayMs / 2;
   const { record } = new TestCatalog().deposited(deposit("x", 1, [n1, n2], { at: noonMs }));
   const removed = (afterMs: number, nowMs: number) =>
-    ruleWork({ removeAfterMs: afterMs }, record, { nowMs }) !== undefined;
+    dueRuleAction({ removeAfterMs: afterMs }, record, { nowMs }) !== undefined;
   assert.deepEqual([removed(3 * dayMs, 4 * dayMs - 1), removed(3 * dayMs, 4 * dayMs)], [false, true]);
   assert.deepEqual([removed(noonMs, dayMs - 1), removed(noonMs, dayMs)], [false, true]);
   assert.deepEqual([removed(noonMs + 1, dayMs), removed(noonMs + 1, dayMs + 1)], [false, true]);
@@ -133,16 +133,16 @@ test("Rules: a file whose bytes are deposited again is young again, and no forme
   const catalog = new TestCatalog();
   catalog.apply(rules("", { removeAfterMs: dayMs }));
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
-  const now = { nowMs: dayMs, mostReplicas: 3 };
-  const of = (file: FileRecord) => ruleWork({ removeAfterMs: dayMs }, file, now);
+  const now = { nowMs: dayMs, maxReplicas: 3 };
+  const of = (file: FileRecord) => dueRuleAction({ removeAfterMs: dayMs }, file, now);
   assert.deepEqual(of(record), { type: "remove" });
   const again = catalog.deposited(deposit("x", undefined, [], { at: dayMs - 1 }));
   assert.deepEqual([again.how, of(again.record), again.record.version], ["unchanged", undefined, record.version]);
   const late = { at: 3 * dayMs };
-  assert.equal(refusal(catalog.apply(remove({ ...late, agesFrom: agesFrom(record) }))), "precondition-failed");
+  assert.equal(refusal(catalog.apply(remove({ ...late, agesFrom: ageStartOf(record) }))), "precondition-failed");
   const sent = catalog.deposited(deposit("x", 2, [n1, n2], { at: dayMs + 1, renews: record.blob.blobId }));
-  assert.deepEqual([sent.how, of(sent.record), agesFrom(sent.record)], ["unchanged", undefined, dayMs + 1]);
-  assert.deepEqual(catalog.apply(remove({ ...late, agesFrom: agesFrom(sent.record) })), { type: "done" });
+  assert.deepEqual([sent.how, of(sent.record), ageStartOf(sent.record)], ["unchanged", undefined, dayMs + 1]);
+  assert.deepEqual(catalog.apply(remove({ ...late, agesFrom: ageStartOf(sent.record) })), { type: "done" });
   checkCatalog(catalog);
 });
 
@@ -150,9 +150,9 @@ test("Rules: the same bytes count as deposited again, though the first rule for 
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
   const again = catalog.deposited(deposit("x", undefined, [], { at: 40 * dayMs }));
-  assert.deepEqual([again.how, agesFrom(again.record)], ["unchanged", 40 * dayMs]);
+  assert.deepEqual([again.how, ageStartOf(again.record)], ["unchanged", 40 * dayMs]);
   catalog.apply(rules("", { removeAfterMs: 30 * dayMs }));
-  const early = remove({ at: 41 * dayMs, agesFrom: agesFrom(again.record) });
+  const early = remove({ at: 41 * dayMs, agesFrom: ageStartOf(again.record) });
   assert.equal(refusal(catalog.apply(early)), "precondition-failed");
   checkCatalog(catalog);
 });
@@ -162,7 +162,7 @@ test("Rules: a rule that was withdrawn removes no file and changes no count, who
   const late = { at: 9 * dayMs };
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
   const byRule = [
-    remove({ ...late, agesFrom: agesFrom(record) }),
+    remove({ ...late, agesFrom: ageStartOf(record) }),
     edit({ ...late, replicas: count(1), isByRule: true }),
   ] as const;
   catalog.apply(rules("", { removeAfterMs: dayMs, later: { afterMs: dayMs, replicas: count(1) } }));

@@ -12,9 +12,9 @@ test("Command line: bench that is interrupted leaves none of its files", async (
     env: { ...process.env, ...environment },
     stdio: ["ignore", "ignore", "inherit"],
   });
-  const deposit = api.depot.deposit.bind(api.depot);
+  const deposit = api.service.deposit.bind(api.service);
   let deposits = 0;
-  api.depot.deposit = async (request) => {
+  api.service.deposit = async (request) => {
     const answer = await deposit(request);
     if (++deposits === 100) child.kill("SIGINT");
     if (deposits >= 100) await delay(300); // deposited, and not answered before the signal is there

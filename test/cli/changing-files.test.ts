@@ -4,7 +4,7 @@ import { appendFileSync, closeSync, linkSync, openSync, statSync, utimesSync, wr
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { promisify } from "node:util";
-import { steadyFile } from "../../cli/steady-file.ts";
+import { readStableFile } from "../../cli/steady-file.ts";
 import { openSource } from "../../client/source.ts";
 import { bundled } from "../support/node-bundle.ts";
 import { temporaryFolder } from "../support/serve.ts";
@@ -14,7 +14,7 @@ const { signal } = new AbortController();
 
 /** Reads a file as `put` does, and calls `meanwhile` when the first piece was read. */
 async function bytesOf(path: string, meanwhile: () => void = () => undefined): Promise<Buffer> {
-  const { source, sizeBytes } = await steadyFile(path, signal);
+  const { source, sizeBytes } = await readStableFile(path, signal);
   const pieces: Uint8Array[] = [];
   for await (const piece of openSource(source, sizeBytes).open()) {
     if (pieces.push(piece) === 1) meanwhile();
@@ -49,7 +49,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     const path = join(temporaryFolder(t), "database");
     writeFileSync(path, Buffer.alloc(1_000_000, "a"));
     const { atime, mtime } = statSync(path);
-    const { source, sizeBytes } = await steadyFile(path, signal);
+    const { source, sizeBytes } = await readStableFile(path, signal);
     const file = openSync(path, "r+");
     writeSync(file, "b", 900_000);
     closeSync(file);

@@ -22,8 +22,8 @@ const three = ["n1", "n2", "n3"].map((id, index) => nodeAt(id, `10.0.0.${index +
 
 test("check-config: says where each node listens and stores, and where each secret was found", (t) => {
   const config = saved(t, { cluster: "shop", registration: "admin", adminToken: secrets.adminToken, nodes: three });
-  const { plan, doubts, problems } = checkConfig({ config, node: "n2" }, { DEPOSITO_SECRET: secrets.secret });
-  assert.deepEqual([doubts, problems], [[], []]);
+  const { plan, warnings, problems } = checkConfig({ config, node: "n2" }, { DEPOSITO_SECRET: secrets.secret });
+  assert.deepEqual([warnings, problems], [[], []]);
   for (const line of [
     "cluster shop: serves while 2 of n1, n2, n3 run",
     "secret: found in DEPOSITO_SECRET",
@@ -63,13 +63,13 @@ test("check-config: what is allowed and seldom meant is pointed out", (t) => {
     { cluster: "shop", registration: "admin", ...secrets, defaultReplicas: 3, auditLog: "absent/audit.log", nodes },
     0o644,
   );
-  const { doubts, problems } = checkConfig({ config }, {});
+  const { warnings, problems } = checkConfig({ config }, {});
   assert.deepEqual(problems, []);
   assert.deepEqual(
-    doubts.map((doubt) => doubt.slice(0, doubt.indexOf(":"))),
+    warnings.map((doubt) => doubt.slice(0, doubt.indexOf(":"))),
     ["nodes", "defaultReplicas", "auditLog", "nodes", config],
   );
-  assert.match(doubts.at(-1) ?? "", /chmod 600/);
+  assert.match(warnings.at(-1) ?? "", /chmod 600/);
 });
 
 test("check-config: says where a node listens that is reached elsewhere, and that its certificate cannot be used", (t) => {
@@ -98,7 +98,7 @@ test("check-config: warns where other machines can register clients", (t) => {
     checkConfig(
       { config: saved(t, { cluster: "shop", ...secrets, defaultReplicas: 1, nodes: [nodeAt("n1", host)] }) },
       {},
-    ).doubts;
+    ).warnings;
   assert.match(doubtsAt("10.0.0.1").join(), /registration/);
   assert.deepEqual(doubtsAt("127.0.0.1"), []);
 });

@@ -3,7 +3,7 @@ import fs, { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
-import { keepSecrets, newSecrets, planCluster } from "../../cli/local/cluster-file.ts";
+import { loadOrCreateSecrets, newSecrets, planCluster } from "../../cli/local/cluster-file.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 test("Own clusters: a file that the nodes would refuse is refused with the cause before any of them starts", (t) => {
@@ -34,10 +34,10 @@ test("Own clusters: a first start on a full disk leaves nothing that the next on
     throw new Error("ENOSPC: no space left on device, write");
   });
   syncBuiltinESMExports();
-  assert.throws(() => keepSecrets(file), /ENOSPC/);
+  assert.throws(() => loadOrCreateSecrets(file), /ENOSPC/);
   full.mock.restore();
   syncBuiltinESMExports();
-  assert.deepEqual(keepSecrets(file), keepSecrets(file));
+  assert.deepEqual(loadOrCreateSecrets(file), loadOrCreateSecrets(file));
 });
 
 test("Own clusters: the pages that may use one are those that a start named last", (t) => {

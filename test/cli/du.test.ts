@@ -21,7 +21,7 @@ test("Command line: du shows what each folder takes, and how much of the quota i
       ["3", "6.0 KiB", "18.0 KiB", "."],
     ],
   );
-  await api.depot.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
+  await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
   assert.match((await run(["du", "."])).stdout, /\n6\.0 KiB of the quota of 1\.0 MiB are taken\n$/);
   const { stdout } = await run(["du", "photos", "--json"]);
   const lines = stdout
@@ -41,8 +41,8 @@ test("Command line: du shows what each folder takes, and how much of the quota i
 test("Command line: du and client ls count noncurrent S3 versions towards the quota, but not the undo history", async () => {
   const { api, client, run, environment } = await startPerson();
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
-  await api.depot.rules.set(await api.depot.authenticate(api.client), "bucket/", { s3Versions: "enabled" });
-  await api.depot.editClient(api.client.clientId as ClientId, { quotaBytes: 10_240 });
+  await api.service.rules.set(await api.service.authenticate(api.client), "bucket/", { s3Versions: "enabled" });
+  await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 10_240 });
   for (const name of ["bucket/a", "plain"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
   assert.match(
     (await run(["du"])).stdout,

@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { LocalPlaces } from "../../cli/local-places.ts";
+import { DownloadWriter } from "../../cli/local-places.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 test("Files that come at once into a new folder share its syncs, and none is told before the folder's own name is durable", async (t) => {
@@ -26,10 +26,10 @@ test("Files that come at once into a new folder share its syncs, and none is tol
     syncFile(file, done);
   });
   syncBuiltinESMExports();
-  const places = new LocalPlaces();
+  const places = new DownloadWriter();
   const names = Array.from({ length: 40 }, (_, at) => join(folder, `${at}`));
   const told = names.map(async (path) => {
-    await places.put(path, Buffer.from("bytes"));
+    await places.write(path, Buffer.from("bytes"));
     return [statSync(path).ino, statSync(folder).ino, statSync(above).ino].every((ino) => synced.includes(ino));
   });
   assert.deepEqual(new Set(await Promise.all(told)), new Set([true]));

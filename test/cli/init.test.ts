@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { checkConfig } from "../../cli/node/check-config.ts";
-import { type Starter, starters } from "../../cli/setup/starters.ts";
+import { type ServiceManager, serviceManagers } from "../../cli/setup/starters.ts";
 import { unitName } from "../../cli/setup/systemd-unit.ts";
 import { adminToken, startApi } from "../api/support/running-api.ts";
 import { runDeposito } from "../support/run-deposito.ts";
@@ -15,7 +15,7 @@ const machines = ["10.0.0.1", "n2.example.org", "fd00::3"];
 const english = { LC_ALL: "C" };
 const analyzer = "systemd-analyze";
 
-async function init(t: TestContext, starter: Starter): Promise<string> {
+async function init(t: TestContext, starter: ServiceManager): Promise<string> {
   const folder = join(temporaryFolder(t), "made");
   const { code, stderr } = await runDeposito(["init", ...machines, "--start", starter, "--out", folder], english);
   assert.deepEqual([code, stderr], [0, ""]);
@@ -23,12 +23,12 @@ async function init(t: TestContext, starter: Starter): Promise<string> {
 }
 
 test("init: writes a configuration that the nodes take without a remark, and the secrets where only their owner reads", async (t) => {
-  for (const starter of starters) {
+  for (const starter of serviceManagers) {
     const folder = await init(t, starter);
     const [config, secrets] = ["cluster.json", "secrets.env"].map((name) => join(folder, name));
     assert.ok(config !== undefined && secrets !== undefined);
-    const { plan, doubts, problems } = checkConfig({ config, secrets }, {});
-    assert.deepEqual([doubts, problems], [[], []]);
+    const { plan, warnings, problems } = checkConfig({ config, secrets }, {});
+    assert.deepEqual([warnings, problems], [[], []]);
     assert.ok(plan.includes("  other nodes: [fd00::3]:4101"), plan.join("\n"));
     assert.equal(statSync(secrets).mode & 0o777, 0o600);
     const values = readFileSync(secrets, "utf8").match(/(?<==).+/g) ?? [];

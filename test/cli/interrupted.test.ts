@@ -8,7 +8,7 @@ import os from "node:os";
 import { basename, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import type * as LocalParts from "../../cli/local-parts.ts";
-import { clearParts, newPart, takePart } from "../../cli/local-parts.ts";
+import { claimPartial, cleanUpPartials, newPartialPath } from "../../cli/local-parts.ts";
 import { PausedUploads } from "../../cli/paused-uploads.ts";
 import { badWire } from "../client/support/bad-wire.ts";
 import { bundled } from "../support/node-bundle.ts";
@@ -28,7 +28,7 @@ describe("Command line: after an interruption the same command goes on from ther
   async function interruptedGet(t: TestContext): Promise<{ readonly folder: string; readonly part: string }> {
     const folder = temporaryFolder(t);
     const sent = Promise.withResolvers<void>();
-    api.depot.readScript = async function* (bytes) {
+    api.service.readScript = async function* (bytes) {
       yield bytes.subarray(0, 10 * mebibyte);
       sent.resolve();
       await new Promise(() => undefined);
@@ -45,7 +45,7 @@ describe("Command line: after an interruption the same command goes on from ther
     const [stderr, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
     assert.equal(code, 130);
     assert.match(Buffer.concat(stderr).toString(), /10\.0 MiB of 12\.0 MiB are kept .* goes on with film/);
-    api.depot.readScript = undefined;
+    api.service.readScript = undefined;
     ranges.splice(0);
     return { folder, part: join(folder, readdirSync(folder)[0] ?? "") };
   }
@@ -138,14 +138,14 @@ describe("Command line: after an interruption the same command goes on from ther
   test("get goes on at once with what was left before its machine was started again", async (t) => {
     const folder = temporaryFolder(t);
     const digest = "a".repeat(64);
-    const left = newPart(folder, "film", digest).replace(/-[0-9a-f]{8}-/, "-00000000-");
+    const left = newPartialPath(folder, "film", digest).replace(/-[0-9a-f]{8}-/, "-00000000-");
     writeFileSync(left, "half");
     const minuteAgo = Date.now() / 1000 - 60;
     utimesSync(left, minuteAgo, minuteAgo);
-    assert.equal(await takePart(folder, [basename(left)], "film"), undefined, "another machine may be at it");
+    assert.equal(await claimPartial(folder, [basename(left)], "film"), undefined, "another machine may be at it");
     t.mock.method(os, "uptime", () => 30);
     syncBuiltinESMExports();
-    const taken = await takePart(folder, [basename(left)], "film");
+    const taken = await claimPartial(folder, [basename(left)], "film");
     t.mock.restoreAll();
     syncBuiltinESMExports();
     assert.equal(taken?.sizeBytes, 4);
@@ -158,11 +158,11 @@ describe("Command line: after an interruption the same command goes on from ther
     const others = ["b", "c"];
     t.mock.method(fs, "writeFileSync", (...how: Parameters<typeof write>) => {
       const other = others.pop(); // another process writes at the same time
-      if (other !== undefined) new PausedUploads(folder, "client").keep(other, upload(other));
+      if (other !== undefined) new PausedUploads(folder, "client").save(other, upload(other));
       write(...how);
     });
     syncBuiltinESMExports();
-    new PausedUploads(folder, "client").keep("a", upload("a"));
+    new PausedUploads(folder, "client").save("a", upload("a"));
     t.mock.restoreAll();
     syncBuiltinESMExports();
     const later = new PausedUploads(folder, "client");
@@ -180,27 +180,30 @@ describe("Command line: after an interruption the same command goes on from ther
     syncBuiltinESMExports();
     const other: typeof LocalParts = await import(`../../cli/local-parts.ts?${"another machine"}`);
     const digest = "a".repeat(64);
-    const theirs = other.newPart(folder, "film", digest).replace(`-${process.pid}-`, "-999999999-");
+    const theirs = other.newPartialPath(folder, "film", digest).replace(`-${process.pid}-`, "-999999999-");
     t.mock.restoreAll();
     syncBuiltinESMExports();
     writeFileSync(theirs, "half");
-    const names = await clearParts(folder);
-    assert.equal(await takePart(folder, names, "film"), undefined);
+    const names = await cleanUpPartials(folder);
+    assert.equal(await claimPartial(folder, names, "film"), undefined);
     assert.ok(existsSync(theirs));
     const hourAgo = Date.now() / 1000 - 3600;
     utimesSync(theirs, hourAgo, hourAgo);
-    assert.equal(await takePart(folder, names, "another film"), undefined);
-    const taken = await takePart(folder, names, "film");
-    assert.deepEqual([taken?.sizeBytes, taken?.isOf(digest), taken?.isOf("b".repeat(64))], [4, true, false]);
-    assert.equal(await takePart(folder, names, "film"), undefined, "one command gets it");
-    assert.equal(basename(taken?.path ?? "").split("-")[1], basename(newPart(folder)).split("-")[1]);
+    assert.equal(await claimPartial(folder, names, "another film"), undefined);
+    const taken = await claimPartial(folder, names, "film");
+    assert.deepEqual(
+      [taken?.sizeBytes, taken?.matchesDigest(digest), taken?.matchesDigest("b".repeat(64))],
+      [4, true, false],
+    );
+    assert.equal(await claimPartial(folder, names, "film"), undefined, "one command gets it");
+    assert.equal(basename(taken?.path ?? "").split("-")[1], basename(newPartialPath(folder)).split("-")[1]);
   });
 
   test("what another user has begun, as by `sudo`, stays, and the file comes whole", async (t) => {
     const folder = temporaryFolder(t);
     const theirs = join(
       folder,
-      basename(newPart(folder, "film", "a".repeat(64))).replace(`-${process.pid}-`, "-4194305-"),
+      basename(newPartialPath(folder, "film", "a".repeat(64))).replace(`-${process.pid}-`, "-4194305-"),
     );
     writeFileSync(theirs, "half", { mode: 0o444 });
     const user = process.geteuid?.();
@@ -209,7 +212,7 @@ describe("Command line: after an interruption the same command goes on from ther
       process.seteuid?.("nobody");
     }
     try {
-      assert.equal(await takePart(folder, [basename(theirs)], "film"), undefined);
+      assert.equal(await claimPartial(folder, [basename(theirs)], "film"), undefined);
     } finally {
       if (user === 0) process.seteuid?.(0);
     }

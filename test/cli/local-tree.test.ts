@@ -33,8 +33,8 @@ test("Local files: links are followed within their folder, never round in a circ
   });
   const found = async (copyLinks: boolean) => {
     const leftOut: string[] = [];
-    const onLeftOut = (error: unknown) => leftOut.push((error as Error).message.replaceAll(`${folder}/`, ""));
-    const files = await findLocalFiles([join(folder, "photos")], {}, { copyLinks, onLeftOut });
+    const onSkipped = (error: unknown) => leftOut.push((error as Error).message.replaceAll(`${folder}/`, ""));
+    const files = await findLocalFiles([join(folder, "photos")], {}, { copyLinks, onSkipped });
     return { names: files.map(({ name }) => name), leftOut };
   };
   const inside = await found(false);

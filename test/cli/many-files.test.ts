@@ -13,15 +13,15 @@ describe("Commands on a folder of more than one page", async () => {
   await Array.fromAsync(client.putMany(names.map((name) => ({ name, source: "x" }))));
 
   /** Has 300 names on a page. What is asked of the node from now on, in order; the same in a row once, but for lists. */
-  function watch(t: TestContext, call: "changeMany" | "retrieve"): string[] {
+  function watch(t: TestContext, call: "changeBatch" | "retrieve"): string[] {
     const asked: string[] = [];
-    const list = api.depot.list.bind(api.depot);
-    t.mock.method(api.depot, "list", (request: ListRequest) => {
+    const list = api.service.list.bind(api.service);
+    t.mock.method(api.service, "list", (request: ListRequest) => {
       if (request.limit > 1) asked.push("list");
       return list({ ...request, limit: Math.min(300, request.limit) });
     });
-    const answer = api.depot[call].bind(api.depot) as (...given: unknown[]) => never;
-    t.mock.method(api.depot, call, (...given: unknown[]) => {
+    const answer = api.service[call].bind(api.service) as (...given: unknown[]) => never;
+    t.mock.method(api.service, call, (...given: unknown[]) => {
       if (asked.at(-1) !== call) asked.push(call);
       return answer(...given);
     });
@@ -36,7 +36,7 @@ describe("Commands on a folder of more than one page", async () => {
   });
 
   test("rm removes all of them by few requests", async (t) => {
-    const asked = watch(t, "changeMany");
+    const asked = watch(t, "changeBatch");
     let requests = 0;
     const count = ({ url = "" }) => {
       if (url.startsWith("/v1/changes")) requests += 1;
@@ -67,9 +67,9 @@ describe("Commands that bring many small files here", async () => {
   test("get has them by few requests, and asks by itself for one that does not come with the others", async (t) => {
     const folder = temporaryFolder(t);
     asked = [];
-    const retrieve = api.depot.retrieve.bind(api.depot);
+    const retrieve = api.service.retrieve.bind(api.service);
     let failures = 1;
-    t.mock.method(api.depot, "retrieve", async (...given: Parameters<typeof retrieve>) => {
+    t.mock.method(api.service, "retrieve", async (...given: Parameters<typeof retrieve>) => {
       if (given[1] === "small/120" && failures-- > 0) throw new DepositoError("file-lost", "not now");
       return await retrieve(...given);
     });

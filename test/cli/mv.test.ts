@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { togetherAtOnce } from "../../cli/pace.ts";
+import { batchConcurrency } from "../../cli/pace.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { hold, startPerson } from "./support/person.ts";
@@ -67,10 +67,10 @@ test("Command line: mv says when it replaced a file", async () => {
 
 test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
   const { api, client, run } = await startPerson();
-  const files = Array.from({ length: togetherAtOnce + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
+  const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
   await Array.fromAsync(client.putMany(files));
   const tried = new Set<string>();
-  api.depot.changeMany = async (_asked, changes) => {
+  api.service.changeBatch = async (_asked, changes) => {
     for (const { name } of changes) tried.add(name);
     throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
   };

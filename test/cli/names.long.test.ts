@@ -22,12 +22,12 @@ describe("Command line: names as people type them", async () => {
 
   test("of a folder only what was listed is removed, and not what has taken its place since", async () => {
     for (const name of ["year/1", "year/2"]) await client.put(name, name);
-    const { changeMany } = api.depot;
-    api.depot.changeMany = async (...asked) => {
-      api.depot.changeMany = changeMany;
+    const { changeBatch } = api.service;
+    api.service.changeBatch = async (...asked) => {
+      api.service.changeBatch = changeBatch;
       await client.put("year/2", "newer");
       await client.put("year/1", "newer");
-      return await changeMany(...asked);
+      return await changeBatch(...asked);
     };
     const { code, stderr } = await run(["rm", "-rf", "year/"]);
     assert.equal(code, 5, stderr);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Command, CommanderError } from "commander";
-import { faultsOfRules, oneFile, withOptionRules } from "../../cli/option-rules.ts";
+import { findRuleErrors, oneFile, withOptionRules } from "../../cli/option-rules.ts";
 import { withWait } from "../../cli/options.ts";
 import { createProgram } from "../../cli/program.ts";
 
@@ -40,9 +40,9 @@ test("Option rules: a default value breaks no rule, and option values are not ar
 
 test("Option rules: an option without a rule and a misspelled rule are found", () => {
   const command = new Command().option("--one").option("--two");
-  assert.deepEqual(faultsOfRules(command), ["--one has no rule", "--two has no rule"]);
+  assert.deepEqual(findRuleErrors(command), ["--one has no rule", "--two has no rule"]);
   withOptionRules(command, { "--one": { needs: ["--too"] } });
-  assert.deepEqual(faultsOfRules(command), ["--two has no rule", "--too is not an option"]);
+  assert.deepEqual(findRuleErrors(command), ["--two has no rule", "--too is not an option"]);
 });
 
 test("Option rules: --wait-limit waits without --wait, and its default does not", () => {
@@ -53,6 +53,6 @@ test("Option rules: --wait-limit waits without --wait, and its default does not"
 
 test("Option rules: every option of every command has one", async () => {
   const faultsBelow = (command: Command): readonly string[] =>
-    [...faultsOfRules(command), ...command.commands.flatMap(faultsBelow)].map((fault) => `${command.name()} ${fault}`);
+    [...findRuleErrors(command), ...command.commands.flatMap(faultsBelow)].map((fault) => `${command.name()} ${fault}`);
   assert.deepEqual(faultsBelow(await createProgram()), []);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { keepSecrets } from "../../cli/local/cluster-file.ts";
+import { loadOrCreateSecrets } from "../../cli/local/cluster-file.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
@@ -15,7 +15,7 @@ test("Command line: secrets are read from one file in one way, by nodes and by t
   const file = join(folder, "secrets.env");
   const text = `DEPOSITO_SECRET="${secrets.secret}" # ours\r\nDEPOSITO_ADMIN_TOKEN = '${secrets.adminToken}'\r\n`;
   writeFileSync(file, `\ufeff${text}`, "utf16le");
-  assert.deepEqual(keepSecrets(file), {
+  assert.deepEqual(loadOrCreateSecrets(file), {
     DEPOSITO_SECRET: secrets.secret,
     DEPOSITO_ADMIN_TOKEN: secrets.adminToken,
   });

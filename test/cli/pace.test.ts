@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inParallel } from "../../cli/in-parallel.ts";
-import { Pace } from "../../cli/pace.ts";
+import { AdaptiveConcurrency } from "../../cli/pace.ts";
 
 /** How many at once it comes to where that many are done in a millisecond. */
 function settled(perMs: (atOnce: number) => number): number {
   let nowMs = 0;
-  const pace = new Pace(() => nowMs);
+  const pace = new AdaptiveConcurrency(() => nowMs);
   for (let count = 0; count < 10_000; count++) {
-    nowMs += 1 / perMs(pace.atOnce);
-    pace.ended();
+    nowMs += 1 / perMs(pace.limit);
+    pace.recordCompletion();
   }
-  return pace.atOnce;
+  return pace.limit;
 }
 
 test("Pace: as many at once as bring more, and no more", () => {
@@ -30,12 +30,12 @@ test("Pace: as many at once as bring more, and no more", () => {
 
 test("In parallel: everything is done once, never more at a time than allowed, and the first failure ends it", async () => {
   const done: number[] = [];
-  let underWay = 0;
+  let inFlight = 0;
   let most = 0;
   const act = async (item: number) => {
-    most = Math.max(most, ++underWay);
+    most = Math.max(most, ++inFlight);
     await new Promise(setImmediate);
-    underWay -= 1;
+    inFlight -= 1;
     if (item === 50) throw new Error("fifty");
     done.push(item);
   };
@@ -53,12 +53,12 @@ test("In parallel: everything is done once, never more at a time than allowed, a
 });
 
 test("In parallel: of many files no more than 16 MiB are in memory, and a large one counts as a piece", async () => {
-  let underWay = 0;
+  let inFlight = 0;
   let most = 0;
   const act = async () => {
-    most = Math.max(most, ++underWay);
+    most = Math.max(most, ++inFlight);
     await new Promise(setImmediate);
-    underWay -= 1;
+    inFlight -= 1;
   };
   const mostOf = async (sizeBytes: number) => {
     most = 0;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NamesToCompare } from "../../cli/places-in-the-way.ts";
+import { ConflictCandidates } from "../../cli/places-in-the-way.ts";
 
 function toCompare(...names: string[]): string[] {
-  const compared = new NamesToCompare();
+  const compared = new ConflictCandidates();
   for (const name of names) compared.add(name);
-  return [...compared.found];
+  return [...compared.names];
 }
 
 test("Retrieving a folder: of a thousand files only the first is kept for comparing", () => {

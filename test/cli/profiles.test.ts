@@ -5,7 +5,7 @@ import { lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { promisify } from "node:util";
-import { followNodes } from "../../cli/other-nodes.ts";
+import { pruneRemovedNodes } from "../../cli/other-nodes.ts";
 import { Profiles } from "../../cli/profiles.ts";
 import { Session } from "../../cli/session.ts";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
@@ -151,17 +151,17 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     cluster.takeDown(2);
     t.after(() => cluster.bringBack(2));
     const profiles = new Profiles({ DEPOSITO_PROFILES: file });
-    await followNodes(profiles, "mine", new DepositoClient(profile), t.signal);
+    await pruneRemovedNodes(profiles, "mine", new DepositoClient(profile), t.signal);
     assert.deepEqual(profiles.find("mine")?.endpoints, profile.endpoints);
   });
 
   test("a link that would lead past the proxy through which the nodes are reached is not given out", () => {
     const sessionAt = (at: string) =>
       new Session({ endpoint: at }, { DEPOSITO_PROFILES: "none" }, new AbortController().signal);
-    assert.throws(() => sessionAt("https://depot.example").refuseInClear("http://depot.example:4201/x"), {
+    assert.throws(() => sessionAt("https://depot.example").refusePlaintextLink("http://depot.example:4201/x"), {
       hint: /s3\.url/,
     });
-    sessionAt("https://depot.example").refuseInClear("https://s3.depot.example/x");
-    sessionAt("http://10.0.0.1:4001").refuseInClear("http://10.0.0.1:4201/x");
+    sessionAt("https://depot.example").refusePlaintextLink("https://s3.depot.example/x");
+    sessionAt("http://10.0.0.1:4001").refusePlaintextLink("http://10.0.0.1:4201/x");
   });
 });

@@ -30,7 +30,7 @@ for (const command of [
     write(folder, files);
     await deposito(...command);
     const records = () => Promise.all(Object.keys(files).map((name) => api.cluster.record(0, name)));
-    const areDefault = async () => (await records()).map(({ hasUsualCount }) => hasUsualCount === true);
+    const areDefault = async () => (await records()).map(({ hasDefaultCount }) => hasDefaultCount === true);
     assert.deepEqual(await areDefault(), [true, true]);
     const { code, stderr } = await deposito(...command, "--replicas", `${(await records())[0]?.replicas}`);
     assert.deepEqual([code, await areDefault()], [0, [false, false]], stderr);

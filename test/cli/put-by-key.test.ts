@@ -11,7 +11,7 @@ test("Command line: put by a key that only adds deposits what is new, also besid
   const cluster = await DepotCluster.start({ nodes: 2 });
   const door = await HttpClient.open(cluster, 0);
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await cluster.node(0).depot.addKey(cluster.grant, terms);
+  const { key, secret } = await cluster.node(0).service.addKey(cluster.grant, terms);
   const environment = environmentOf([`http://127.0.0.1:${door.port}`], { clientId: key.keyId, secret });
   const folder = temporaryFolder(t);
   mkdirSync(join(folder, "backup"));

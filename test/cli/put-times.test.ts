@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { chmodSync, mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { silentBoard } from "../../cli/progress.ts";
+import { silentProgress } from "../../cli/progress.ts";
 import { Session } from "../../cli/session.ts";
-import { upward } from "../../cli/sync/up.ts";
+import { uploadDirection } from "../../cli/sync/up.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { startPerson } from "./support/person.ts";
 
@@ -55,16 +55,24 @@ test("Command line: a file that sync has found, and that was changed before its 
   const folder = temporaryFolder(t);
   const { client, environment } = await startPerson();
   const session = new Session({ quiet: true }, { ...environment }, new AbortController().signal);
-  const { bring } = upward(session, { folder, prefix: "", isUp: true }, { skipLinks: false });
+  const { apply } = uploadDirection(session, { folder, prefix: "", isUpload: true }, { skipLinks: false });
   const [found, changed] = ["2019-05-04T03:02:01.000Z", "2020-05-04T03:02:01.000Z"].map((time) => new Date(time));
   assert.ok(found !== undefined && changed !== undefined);
   for (const sizeBytes of [10, 400_000]) {
-    const place = `of ${sizeBytes} bytes`;
-    const path = join(folder, place);
+    const relativePath = `of ${sizeBytes} bytes`;
+    const path = join(folder, relativePath);
     writeFileSync(path, "x".repeat(sizeBytes));
     utimesSync(path, changed, changed);
-    const local = { path, place, real: path, sizeBytes, modifiedMs: found.getTime(), mode: "0600", changedMs: 0 };
-    await bring({ place, local, remote: undefined }, "bytes", silentBoard.begin(place));
-    assert.equal((await client.stat(place)).sourceModifiedAt, changed.toISOString());
+    const local = {
+      path,
+      relativePath,
+      real: path,
+      sizeBytes,
+      modifiedMs: found.getTime(),
+      mode: "0600",
+      changedMs: 0,
+    };
+    await apply({ relativePath, local, remote: undefined }, "bytes", silentProgress.start(relativePath));
+    assert.equal((await client.stat(relativePath)).sourceModifiedAt, changed.toISOString());
   }
 });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { QuickCalls } from "../../cli/quick-calls.ts";
+import { AdaptiveIo } from "../../cli/quick-calls.ts";
 
 test("Local files: after one that came from a slow disk, more and more are left to threads, until one comes at once", async () => {
   let nowMs = 0;
-  const calls = new QuickCalls(() => nowMs);
+  const calls = new AdaptiveIo(() => nowMs);
   const places = async (count: number, tookMs: number) => {
     let text = "";
     for (let at = 0; at < count; at++)
-      text += await calls.do(
+      text += await calls.run(
         () => {
           nowMs += tookMs;
           return "n";

@@ -17,6 +17,6 @@ test("Command line: a refusal by an object lock does not suggest other credentia
 test("Command line: a refusal by the quota suggests rm --forever or a higher quota", async () => {
   const { api, client, run } = await startPerson();
   await client.put("a", "x".repeat(1024));
-  await api.depot.editClient(api.client.clientId as ClientId, { quotaBytes: 1024 });
+  await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1024 });
   assert.match((await run(["cp", "a", "b"])).stderr, /hint: .*rm --forever.*--quota/);
 });

@@ -107,7 +107,7 @@ test("revert: --as-of of a file names the way out where the node does not know i
   const { api, client, run } = await startWithVersions();
   await client.put("a", "bytes");
   const revertFolder = () => Promise.reject(new DepositoError("invalid-body", 'Unrecognized key: "exact"'));
-  api.depot.versions = { ...api.depot.versions, revertFolder };
+  api.service.versions = { ...api.service.versions, revertFolder };
   const { code, stderr } = await run(["revert", "a", "--as-of", "1h"]);
   assert.equal(code, 1);
   assert.match(stderr, /too old .*\nhint: deposito history a /);

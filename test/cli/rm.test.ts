@@ -52,7 +52,7 @@ for (const hasPurges of [true, false])
     for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
     await hold(person, "docs/held");
     const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
-    api.depot.versions = { ...api.depot.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
+    api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
     const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
     assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
     assert.match(stderr, /^error: version \d+ of docs\/held stays, under legal hold\n$/);
@@ -62,8 +62,8 @@ for (const hasPurges of [true, false])
 test("rm: -r --forever keeps the history of a file that was replaced meanwhile", async () => {
   const { api, client, run, versions } = await startWithDeleted("docs/gone");
   for (const name of ["docs/busy", "docs/here"]) await client.put(name, "one");
-  const changeMany = api.depot.changeMany.bind(api.depot);
-  api.depot.changeMany = async (...args) => {
+  const changeMany = api.service.changeBatch.bind(api.service);
+  api.service.changeBatch = async (...args) => {
     await client.put("docs/busy", "two");
     return await changeMany(...args);
   };

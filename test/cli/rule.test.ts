@@ -68,7 +68,7 @@ test("rule: an --after that would be dropped, or has no valid time, is refused",
 
 test("rule: one for a lifecycle prefix that is no file name can be removed", async () => {
   const { api, run, client } = await startPerson();
-  await api.depot.rules.set(api.cluster.grant, "photos/tmp/.", { removeAfterMs: 86_400_000 });
+  await api.service.rules.set(api.cluster.grant, "photos/tmp/.", { removeAfterMs: 86_400_000 });
   const { code, stderr } = await run(["rule", "remove", "photos/tmp/."]);
   assert.deepEqual([code, await client.rules.list()], [0, []], stderr);
 });

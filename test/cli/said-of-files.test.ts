@@ -6,7 +6,7 @@ import { describe, test } from "node:test";
 import { promisify } from "node:util";
 import { depositFile } from "../../cli/deposit-file.ts";
 import { compareBytes } from "../../cli/known-files.ts";
-import { silentBoard } from "../../cli/progress.ts";
+import { silentProgress } from "../../cli/progress.ts";
 import { Session } from "../../cli/session.ts";
 import { badWire } from "../client/support/bad-wire.ts";
 import { bundled } from "../support/node-bundle.ts";
@@ -62,11 +62,11 @@ describe("Command line: an original that check or put calls safe can be deleted 
     const session = new Session({ quiet: true }, { ...environment }, new AbortController().signal);
     const file = { path, name: "read for long", sizeBytes: 5 };
     const record = await client.put(file.name, "bytes");
-    const long = { file, record, askedAtMs: Number.NEGATIVE_INFINITY };
+    const long = { file, record, fetchedAtMs: Number.NEGATIVE_INFINITY };
     assert.equal((await compareBytes(session, long)).isSame, true);
     await client.remove(file.name);
     assert.deepEqual(await compareBytes(session, long), { record: undefined, isSame: false });
-    assert.equal((await depositFile(session, long, {}, silentBoard.begin(file.name))).outcome, "created");
+    assert.equal((await depositFile(session, long, {}, silentProgress.start(file.name))).outcome, "created");
   });
 
   test("put ends well for an unchanged file only where as many replicas stand as a deposit makes", async (t) => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Output } from "../../cli/output.ts";
-import { printed, styled } from "../../cli/shown-text.ts";
+import { sanitize, styled } from "../../cli/shown-text.ts";
 import { english } from "../../cli/texts/english.ts";
 
 const terminal = { isTTY: true } as NodeJS.WriteStream;
@@ -9,19 +9,19 @@ const pipe = { isTTY: false } as NodeJS.WriteStream;
 
 test("Printed text: what others wrote cannot colour, retitle or forge a line, nor turn the direction of writing", () => {
   assert.equal(
-    printed("a\u001b[31m\u001b]0;title\u0007\r\nerror: b\u009b2J", terminal),
+    sanitize("a\u001b[31m\u001b]0;title\u0007\r\nerror: b\u009b2J", terminal),
     "a\\u001b[31m\\u001b]0;title\\u0007\\u000d\\u000aerror: b\\u009b2J",
   );
-  assert.equal(printed("invoice\u202egnp.exe", terminal), "invoice\\u202egnp.exe");
-  assert.equal(printed("invoice\u202egnp.exe", pipe), "invoice\u202egnp.exe", "a program gets the name as it is");
-  assert.equal(printed("Ação 日本語 👩‍💻 فارسی‌ها", terminal), "Ação 日本語 👩‍💻 فارسی‌ها");
+  assert.equal(sanitize("invoice\u202egnp.exe", terminal), "invoice\\u202egnp.exe");
+  assert.equal(sanitize("invoice\u202egnp.exe", pipe), "invoice\u202egnp.exe", "a program gets the name as it is");
+  assert.equal(sanitize("Ação 日本語 👩‍💻 فارسی‌ها", terminal), "Ação 日本語 👩‍💻 فارسی‌ها");
 });
 
 test("Printed text: what this program styles keeps its style, and only that", (t) => {
   t.mock.property(process, "env", { FORCE_COLOR: "1" });
   const text = styled(["red", "bold"], "mine \u001b[32mtheirs", process.stdout);
   assert.equal(
-    printed(["first", text], terminal),
+    sanitize(["first", text], terminal),
     "first\n\u001b[31m\u001b[1mmine \\u001b[32mtheirs\u001b[22m\u001b[39m",
   );
 });
@@ -31,7 +31,7 @@ test("Printed text: a table has its colours, and no codes of them to read", asyn
   const output = new Output({ texts: english, isJson: false, isQuiet: false });
   const lines = await output.table(["state", "node"], [[output.styled("green", "up"), "n1"]]);
   assert.equal(
-    printed(lines, terminal),
+    sanitize(lines, terminal),
     "\u001b[2mstate\u001b[22m  \u001b[2mnode\u001b[22m\n\u001b[32mup\u001b[39m     n1",
   );
 });

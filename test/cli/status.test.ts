@@ -5,7 +5,7 @@ import { startPerson } from "./support/person.ts";
 test("status: it prints a hint for files that are not safe, and fails for them only with --check", async () => {
   const { api, run } = await startPerson();
   const outcomes = async (files: object) => {
-    api.depot.statusScript = (status) => ({ ...status, risk: { ...status.risk, ...files } });
+    api.service.statusScript = (status) => ({ ...status, risk: { ...status.risk, ...files } });
     const [plain, checked] = [await run(["status"]), await run(["status", "--check"])];
     return [plain.code, checked.code, plain.stderr] as const;
   };

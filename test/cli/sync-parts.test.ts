@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { RateLimit } from "../../cli/rate-limit.ts";
-import { excluding, type PatternRoot } from "../../cli/sync/excluding.ts";
-import { paired } from "../../cli/sync/pairs.ts";
-import { isCopyOf, isSourceOf, timeStepOf } from "../../cli/sync/same-file.ts";
+import { compileExcludes, type PatternRoot } from "../../cli/sync/excluding.ts";
+import { pairFiles } from "../../cli/sync/pairs.ts";
+import { detectTimePrecision, isCopyOf, isSourceOf } from "../../cli/sync/same-file.ts";
 
 const root: PatternRoot = { name: "./here", isNamedBy: (path) => path === "/home/[me]/here/" };
 
@@ -28,10 +28,13 @@ test("Sync: patterns leave out names anywhere, paths from the top, and folders w
     ["!#", "!#"],
     ["/home/[me]/here/cache", "cache/x", "cache"],
   ] as const)
-    assert.deepEqual(places.filter(await excluding([pattern], root)), expected, pattern);
-  assert.deepEqual(places.filter(await excluding([], root)), []);
+    assert.deepEqual(places.filter(await compileExcludes([pattern], root)), expected, pattern);
+  assert.deepEqual(places.filter(await compileExcludes([], root)), []);
   for (const pattern of ["caf\u00e9/", "cafe\u0301/"])
-    assert.ok(["caf\u00e9/x", "cafe\u0301/x"].every(await excluding([pattern], root)), "names that look the same");
+    assert.ok(
+      ["caf\u00e9/x", "cafe\u0301/x"].every(await compileExcludes([pattern], root)),
+      "names that look the same",
+    );
 });
 
 test("Sync: any path excludes itself, whatever characters it has", async () => {
@@ -45,7 +48,7 @@ test("Sync: any path excludes itself, whatever characters it has", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(name, { minLength: 1, maxLength: 3 }), async (names) => {
       const path = names.join("/");
-      assert.ok([path, `${path}/`, `${path}/inside`].every(await excluding([path], root)));
+      assert.ok([path, `${path}/`, `${path}/inside`].every(await compileExcludes([path], root)));
     }),
     { numRuns: 1000 },
   );
@@ -53,11 +56,11 @@ test("Sync: any path excludes itself, whatever characters it has", async () => {
 
 test("Sync: a pattern that can match nothing, or stands for too many, is refused", async () => {
   for (const pattern of [".", "./", "/", "..", "../other", "a/../..", "{a,../b}", "{1..9999}", "a**".repeat(30)])
-    await assert.rejects(excluding([pattern], root), { ending: "usage" }, pattern);
+    await assert.rejects(compileExcludes([pattern], root), { ending: "usage" }, pattern);
 });
 
 test("Sync: times are compared as coarsely as the disk keeps them, and no more", () => {
-  const stepOf = (...times: number[]) => timeStepOf(times.map((modifiedMs) => ({ modifiedMs })));
+  const stepOf = (...times: number[]) => detectTimePrecision(times.map((modifiedMs) => ({ modifiedMs })));
   assert.deepEqual(
     [stepOf(2000, 8000), stepOf(2000, 3000), stepOf(2000, 3010), stepOf(2000, 3011)],
     [2000, 1000, 10, 1],
@@ -74,9 +77,12 @@ test("Sync: times are compared as coarsely as the disk keeps them, and no more",
 
 test("Sync: names that look the same are one file, unless each has its own counterpart", () => {
   const [mac, linux] = ["e\u0301", "\u00e9"];
-  const placed = (...places: string[]) => places.map((place) => ({ place }));
+  const placed = (...places: string[]) => places.map((relativePath) => ({ relativePath }));
   const pairsOf = (locals: string[], remotes: string[]) =>
-    paired(placed(...locals), placed(...remotes)).map(({ local, remote }) => [local?.place, remote?.place]);
+    pairFiles(placed(...locals), placed(...remotes)).map(({ local, remote }) => [
+      local?.relativePath,
+      remote?.relativePath,
+    ]);
   assert.deepEqual(pairsOf([mac], [linux]), [[mac, linux]]);
   assert.deepEqual(pairsOf([linux, mac], [mac, linux]), [
     [linux, linux],
@@ -108,7 +114,7 @@ test("Rate limit: all transfers together take as long as their bytes at that rat
   const { signal } = new AbortController();
   const passed = async () => {
     let bytes = 0;
-    for await (const piece of limit.passing(source(), signal)) bytes += piece.length;
+    for await (const piece of limit.throttle(source(), signal)) bytes += piece.length;
     return bytes;
   };
   assert.deepEqual(await Promise.all([passed(), passed()]), [3000, 3000]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { newPart } from "../../cli/local-parts.ts";
+import { newPartialPath } from "../../cli/local-parts.ts";
 import { systemClock } from "../../node/base/clock.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
@@ -118,7 +118,7 @@ describe("Command line: what a name stands for", async () => {
 
   test("what a killed get has left is neither deposited nor left for ever; what another one is writing stays", async (t) => {
     const folder = temporaryFolder(t);
-    const own = newPart(folder);
+    const own = newPartialPath(folder);
     const released = join(folder, ".deposito-0123456789abcdef.part");
     const dead = own.replace(`-${process.pid}-`, "-999999999-");
     for (const path of [own, released, dead, join(folder, "photo")]) writeFileSync(path, "half");

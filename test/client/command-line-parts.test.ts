@@ -5,15 +5,15 @@ import os from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { parseEndpoints } from "../../cli/endpoints.ts";
-import { durationText, endOf, parseSize, sizeText } from "../../cli/format.ts";
-import { identify } from "../../cli/identity.ts";
+import { durationText, parseSize, sizeText, truncateStart } from "../../cli/format.ts";
+import { resolveProfile } from "../../cli/identity.ts";
 import { findLocalFiles } from "../../cli/local-files.ts";
-import { typedPath } from "../../cli/menu/typed-path.ts";
-import { entityTag } from "../../cli/options.ts";
+import { parseTypedPath } from "../../cli/menu/typed-path.ts";
+import { parseEntityTag } from "../../cli/options.ts";
 import { Profiles } from "../../cli/profiles.ts";
-import { Progress } from "../../cli/progress.ts";
-import { shellWord } from "../../cli/shell-word.ts";
-import { SilentNodes } from "../../cli/silent-nodes.ts";
+import { ProgressTracker } from "../../cli/progress.ts";
+import { shellQuote } from "../../cli/shell-word.ts";
+import { UnreachableNodes } from "../../cli/silent-nodes.ts";
 import { english } from "../../cli/texts/english.ts";
 import { textsFor } from "../../cli/texts/texts.ts";
 import { TransferMeter } from "../../cli/transfer-meter.ts";
@@ -33,7 +33,10 @@ describe("Command line, its parts", () => {
       2 ** 30,
     ]);
     assert.deepEqual(["12 X", "", "-1"].map(parseSize), [undefined, undefined, undefined]);
-    assert.deepEqual([endOf("2026/cat.jpg", 12), endOf("2026/cat.jpg", 8)], ["2026/cat.jpg", "…cat.jpg"]);
+    assert.deepEqual(
+      [truncateStart("2026/cat.jpg", 12), truncateStart("2026/cat.jpg", 8)],
+      ["2026/cat.jpg", "…cat.jpg"],
+    );
   });
 
   test("the rate is that of the last seconds, and the rest is estimated from it", () => {
@@ -54,19 +57,19 @@ describe("Command line, its parts", () => {
   });
 
   test("progress names the only file, or counts them, and says what happens once the bytes are through", () => {
-    const one = new Progress({ files: 1, totalBytes: 100, texts: english });
-    const transfer = one.begin("cat.jpg");
-    transfer.moved(50);
-    assert.deepEqual([one.title, one.share, one.details], ["cat.jpg", 0.5, "50 B / 100 B"]);
+    const one = new ProgressTracker({ files: 1, totalBytes: 100, texts: english });
+    const transfer = one.start("cat.jpg");
+    transfer.update(50);
+    assert.deepEqual([one.title, one.fraction, one.details], ["cat.jpg", 0.5, "50 B / 100 B"]);
     transfer.phase(english.progress.replicating(2, 3));
     assert.equal(one.details, "replicating 2/3");
-    transfer.moved(0);
-    assert.deepEqual([one.share, one.details], [0, "0 B / 100 B"], "a deposit that is repeated begins anew");
+    transfer.update(0);
+    assert.deepEqual([one.fraction, one.details], [0, "0 B / 100 B"], "a deposit that is repeated begins anew");
 
-    const many = new Progress({ files: 2, totalBytes: undefined, texts: english });
-    many.begin("a").end();
-    many.begin("b").moved(10);
-    assert.deepEqual([many.title, many.share, many.details], ["1/2 files", 0.5, "10 B"]);
+    const many = new ProgressTracker({ files: 2, totalBytes: undefined, texts: english });
+    many.start("a").end();
+    many.start("b").update(10);
+    assert.deepEqual([many.title, many.fraction, many.details], ["1/2 files", 0.5, "10 B"]);
   });
 
   test("the first variable of the locale that is set decides the language", () => {
@@ -97,7 +100,7 @@ describe("Command line, its parts", () => {
       assert.throws(() => parseEndpoints(text), { ending: "usage", hint: /http:\/\/127\.0\.0\.1:4001/ }, text);
     const nothing = new Profiles({ DEPOSITO_PROFILES: "/nowhere" });
     assert.throws(
-      () => identify({ endpoint: "" }, {}, nothing, english),
+      () => resolveProfile({ endpoint: "" }, {}, nothing, english),
       { ending: "usage" },
       "as from an empty variable",
     );
@@ -153,12 +156,12 @@ describe("Command line, its parts", () => {
     let nowMs = 0;
     const after = (ms: number) => {
       nowMs += ms;
-      return new SilentNodes(folder, () => nowMs).order(["a", "b", "c"]);
+      return new UnreachableNodes(folder, () => nowMs).reachableFirst(["a", "b", "c"]);
     };
     assert.deepEqual(after(0), ["a", "b", "c"]);
-    new SilentNodes(folder, () => nowMs).add("a");
+    new UnreachableNodes(folder, () => nowMs).add("a");
     assert.deepEqual(after(60_000), ["b", "c", "a"]);
-    new SilentNodes(folder, () => nowMs).add("b");
+    new UnreachableNodes(folder, () => nowMs).add("b");
     assert.deepEqual(after(1), ["c", "a", "b"]);
     assert.deepEqual(after(560_000), ["a", "c", "b"]);
   });
@@ -181,11 +184,11 @@ describe("Command line, its parts", () => {
     await assert.rejects(find("photos/*.gif"), { ending: "notFound" });
     await assert.rejects(find("nothing"), { code: "ENOENT" });
     const leftOut: unknown[] = [];
-    const onLeftOut = (error: unknown) => leftOut.push(error);
+    const onSkipped = (error: unknown) => leftOut.push(error);
     const paths = ["nothing", "photos/a.jpg", "*.gif", "photos/b.jpg"].map((path) => join(folder, path));
-    const others = await findLocalFiles(paths, {}, { onLeftOut });
+    const others = await findLocalFiles(paths, {}, { onSkipped });
     assert.deepEqual([others.map(({ name }) => name), leftOut.length], [["a.jpg", "b.jpg"], 2], "the others follow");
-    await assert.rejects(findLocalFiles(paths.slice(0, 2), { name: "cat" }, { onLeftOut }), { code: "ENOENT" });
+    await assert.rejects(findLocalFiles(paths.slice(0, 2), { name: "cat" }, { onSkipped }), { code: "ENOENT" });
   });
 
   test("the menu finds a file whose path a terminal has written", (t) => {
@@ -194,13 +197,13 @@ describe("Command line, its parts", () => {
     for (const name of names) writeFileSync(join(folder, name), name);
     const [cat = "", slash] = names.map((name) => join(folder, name));
     const typed = [cat, ` '${cat}' `, `"${cat}"`, `${cat.replaceAll(/[ ()]/g, "\\$&")} `, `${slash}`];
-    assert.deepEqual(typed.map(typedPath), [cat, cat, cat, cat, slash]);
+    assert.deepEqual(typed.map(parseTypedPath), [cat, cat, cat, cat, slash]);
   });
 
   test("what is typed or copied means the same to the shell and to the cluster", () => {
-    const words = ["photos/2026/", "Fotos de família/", "it's & more", "$HOME", "Icon\r"].map(shellWord);
+    const words = ["photos/2026/", "Fotos de família/", "it's & more", "$HOME", "Icon\r"].map(shellQuote);
     assert.deepEqual(words, ["photos/2026/", "'Fotos de família/'", "'it'\\''s & more'", "'$HOME'", "$'Icon\\u000d'"]);
-    const tags = ["abc", '"abc"', 'W/"abc"', '"a", "b"', "*"].map(entityTag);
+    const tags = ["abc", '"abc"', 'W/"abc"', '"a", "b"', "*"].map(parseEntityTag);
     assert.deepEqual(tags, ['"abc"', '"abc"', 'W/"abc"', '"a", "b"', "*"]);
   });
 });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Gathered } from "../../client/many/gathered.ts";
+import { CallBatcher } from "../../client/many/gathered.ts";
 
 test("Library: calls that travel together fill requests of 2 MiB, and a larger one goes alone", async () => {
   const sent: (readonly number[])[] = [];
   const kib = 1024;
-  const gathered = new Gathered(
+  const gathered = new CallBatcher(
     async (calls: readonly { readonly name: string; readonly size: number }[]) => {
       sent.push(calls.map(({ size }) => size));
       return calls;
@@ -13,7 +13,7 @@ test("Library: calls that travel together fill requests of 2 MiB, and a larger o
     ({ size }) => size * kib,
   );
   const sizes = [1000, 1000, 48, 1, 3000, 2];
-  const answers = await Promise.all(sizes.map((size, at) => gathered.ask({ name: String(at), size })));
+  const answers = await Promise.all(sizes.map((size, at) => gathered.submit({ name: String(at), size })));
   assert.deepEqual(
     answers.map(({ size }) => size),
     sizes,

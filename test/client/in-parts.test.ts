@@ -8,7 +8,7 @@ import {
   type Retry,
   type Source,
 } from "../../client/index.ts";
-import { streamOf } from "../../client/source.ts";
+import { toReadableStream } from "../../client/source.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { badWire } from "./support/bad-wire.ts";
@@ -51,7 +51,7 @@ describe("Library: deposits in parts", async () => {
     );
     assert.equal(seen.at(-1), sizeBytes);
     assert.ok(retries.length >= 3, `${retries.length} breaks`);
-    assert.deepEqual(await (await client.get("broken")).bytes(), await new Response(streamOf(open())).bytes());
+    assert.deepEqual(await (await client.get("broken")).bytes(), await new Response(toReadableStream(open())).bytes());
   });
 
   test("a network that is away for longer than a request is repeated costs only the rest, too", async () => {
@@ -112,10 +112,13 @@ describe("Library: deposits in parts", async () => {
       outcome: "created",
       isRest: true,
     });
-    assert.deepEqual(await (await client.get("rest")).bytes(), await new Response(streamOf(open())).bytes());
+    assert.deepEqual(await (await client.get("rest")).bytes(), await new Response(toReadableStream(open())).bytes());
     const anew = { outcome: "created", isRest: false };
     assert.deepEqual(await put("other bytes", other, { paused: await interrupted("other bytes") }), anew);
-    assert.deepEqual(await (await client.get("other bytes")).bytes(), await new Response(streamOf(other())).bytes());
+    assert.deepEqual(
+      await (await client.get("other bytes")).bytes(),
+      await new Response(toReadableStream(other())).bytes(),
+    );
     const paused = await interrupted("other name");
     assert.deepEqual(await put("another", open, { paused }), anew);
     assert.deepEqual(await put("other name", open, { paused, replicas: 2 }), anew);
@@ -189,7 +192,7 @@ describe("Library: deposits in parts", async () => {
 test("Library: a large file for which its node has room, but not for its parts besides, is deposited at once", async () => {
   const api = await startApi();
   const size = 64 * 1024 * 1024;
-  api.depot.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
+  api.service.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
   const put = (options: { readonly inParts?: boolean }) =>
     new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client }).put(
       "large",

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { basic } from "../../cli/local/cluster-api.ts";
+import { basicAuth } from "../../cli/local/cluster-api.ts";
 import { localNodes } from "../../cli/local/cluster-file.ts";
 import { RunningCluster } from "../../cli/local/running-cluster.ts";
 import { DepositoClient } from "../../client/index.ts";
@@ -110,7 +110,7 @@ describe("Secrets that are kept on this machine", async () => {
     const clientId = randomUUID();
     let secret = "old";
     const server = createServer(({ url, headers }, answer) => {
-      const isKnown = headers.authorization === basic({ clientId, secret });
+      const isKnown = headers.authorization === basicAuth({ clientId, secret });
       if (url === "/v1/cluster") rotate();
       const problem = { type: "/problems/unauthenticated", title: "Refused", status: 401, detail: "another secret" };
       answer.setHeader("content-type", isKnown ? "application/json" : "application/problem+json");

@@ -17,9 +17,9 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, type TestContext, test } from "node:test";
 import { promisify } from "node:util";
-import { LocalPlaces } from "../../cli/local-places.ts";
+import { DownloadWriter } from "../../cli/local-places.ts";
 import { destinationFor } from "../../cli/retrieve-file.ts";
-import { steadyFile } from "../../cli/steady-file.ts";
+import { readStableFile } from "../../cli/steady-file.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { bundled } from "../support/node-bundle.ts";
@@ -83,7 +83,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       synced.push(existsSync(path) ? "name" : "nothing"),
     );
     await handle.close();
-    await new LocalPlaces().put(path, Readable.from([Buffer.from("meow")]));
+    await new DownloadWriter().write(path, Readable.from([Buffer.from("meow")]));
     assert.deepEqual(synced, ["4 bytes", "name", "name", "name"]);
   });
 
@@ -124,7 +124,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
   });
 
   test("where the system lets nothing be made, that is told, and not tried for ever", async () => {
-    await assert.rejects(new LocalPlaces().put("/proc/new/year/cat.jpg", Readable.from(["meow"])), {
+    await assert.rejects(new DownloadWriter().write("/proc/new/year/cat.jpg", Readable.from(["meow"])), {
       syscall: "mkdir",
     });
   });
@@ -218,7 +218,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     const path = join(folder, "changing");
     for (const inParts of [false, true]) {
       writeFileSync(path, Buffer.alloc(sizeBytes, "old"));
-      const { source } = await steadyFile(path, t.signal);
+      const { source } = await readStableFile(path, t.signal);
       let isFirst = true;
       const broken = await badWire(endpoint, {
         toNode: () => {
@@ -242,7 +242,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
 
   test("a Ctrl-C that npx passes on once more leaves nothing half-written", async (t) => {
     await client.put("slow", "12345");
-    api.depot.readScript = async function* (bytes) {
+    api.service.readScript = async function* (bytes) {
       yield bytes.subarray(0, 2);
       await new Promise(() => undefined);
     };
@@ -291,7 +291,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     });
     t.after(() => child.kill("SIGKILL"));
     child.stdin.write(Buffer.alloc(100_000)); // enough to begin with
-    while (api.depot.depositsUnderWay === 0) await new Promise(setImmediate);
+    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
     child.kill("SIGINT");
     assert.deepEqual(await once(child, "exit"), [130, null]);
   });
@@ -305,7 +305,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     });
     t.after(() => child.kill("SIGKILL"));
     child.stdin.write(Buffer.alloc(100_000));
-    while (api.depot.depositsUnderWay === 0) await new Promise(setImmediate);
+    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
     // As on a busy machine, where the source has ended before this command gets to see its own signal.
     child.kill("SIGSTOP");
     child.stdin.end();

@@ -158,10 +158,10 @@ test("Library: a request for many files waits for one under way that changes the
 });
 
 test("Library: calls for one file that travel with others each count, also where a node could not go on", async (t) => {
-  const { depot } = cluster.node(0);
-  const depositMany = depot.depositMany.bind(depot);
+  const { service } = cluster.node(0);
+  const depositMany = service.depositBatch.bind(service);
   let calls = 0;
-  t.mock.method(depot, "depositMany", (...asked: Parameters<typeof depositMany>) =>
+  t.mock.method(service, "depositBatch", (...asked: Parameters<typeof depositMany>) =>
     (calls += 1) === 2 ? Promise.reject(new DepositoError("no-quorum", "no majority answered")) : depositMany(...asked),
   );
   const together = client().together();

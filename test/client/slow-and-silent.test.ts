@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../../client/index.ts";
-import { SteadyPieces } from "../../client/steady-pieces.ts";
+import { KeepAliveStream } from "../../client/steady-pieces.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
@@ -92,7 +92,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
       yield Buffer.from("abc");
       await end.promise;
     };
-    const pieces = new SteadyPieces(slow())[Symbol.asyncIterator]();
+    const pieces = new KeepAliveStream(slow())[Symbol.asyncIterator]();
     const next = async () => {
       const piece = pieces.next();
       for (let turn = 0; turn < 20; turn++) await Promise.resolve();

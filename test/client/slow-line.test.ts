@@ -28,7 +28,7 @@ async function sendTo(
   };
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
-  const asked = { method: "POST", url: "", headers: new Headers(), signal, onMoved: () => events.push("moved") };
+  const asked = { method: "POST", url: "", headers: new Headers(), signal, onActivity: () => events.push("moved") };
   const sent = await sendBytes(http, asked, new Uint8Array(150_000));
   assert.equal(await sent.text(), "said");
   return { events, status: sent.status };
@@ -51,7 +51,7 @@ test("Library: a `100 Continue` tells that the node is not silent, however late 
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
   let moves = 0;
-  void new NodeUpload(http, { method: "PUT", url: "", headers: new Headers(), signal, onMoved: () => (moves += 1) });
+  void new NodeUpload(http, { method: "PUT", url: "", headers: new Headers(), signal, onActivity: () => (moves += 1) });
   request.emit("continue");
   assert.equal(moves, 1);
 });

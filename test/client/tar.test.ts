@@ -167,6 +167,6 @@ async function all(archive: Buffer, chunkBytes: number): Promise<(TarEntry & { r
   const reader = new TarReader(chunks());
   const found = [];
   for (let entry = await reader.next(); entry !== undefined; entry = await reader.next())
-    found.push({ ...entry, bytes: Buffer.from(await reader.whole()) });
+    found.push({ ...entry, bytes: Buffer.from(await reader.readAll()) });
   return found;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { silentBoard } from "../../cli/progress.ts";
-import { untilReplicated } from "../../cli/replicas.ts";
+import { silentProgress } from "../../cli/progress.ts";
+import { waitForReplicas } from "../../cli/replicas.ts";
 import { Session } from "../../cli/session.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { DepositoError } from "../../node/base/errors.ts";
@@ -39,27 +39,32 @@ describe("Command line: --wait", async () => {
     const session = new Session({ quiet: true }, environment, new AbortController().signal);
     const record = await session.client().put("whole", "bytes", { replicas: 2 });
     const short = { ...record, state: "at-risk", remedy: "wait", placement: record.placement.slice(1) } as const;
-    const { state, remedy } = await untilReplicated<FileRecordJson>(session, short, silentBoard.begin("whole"), 60_000);
+    const { state, remedy } = await waitForReplicas<FileRecordJson>(
+      session,
+      short,
+      silentProgress.start("whole"),
+      60_000,
+    );
     assert.deepEqual([state, remedy], ["safe", undefined]);
   });
 
   test("a node that the one that is asked does not know yet is not said to be removed", async (t) => {
-    t.mock.method(api.depot, "addMember", async (node: NodeId) => ({ node, membership: "learner" }));
+    t.mock.method(api.service, "addMember", async (node: NodeId) => ({ node, membership: "learner" }));
     const { code, stdout } = await run(["node", "add", "n9", "127.0.0.1:4109"]);
     assert.deepEqual([code, stdout], [6, ""]);
   });
 
   test("a repeated addition waits for the node that the first one let in", async (t) => {
     t.after(() => {
-      api.depot.failure = undefined;
-      api.depot.statusScript = undefined;
+      api.service.failure = undefined;
+      api.service.statusScript = undefined;
     });
-    api.depot.statusScript = (real) => ({
+    api.service.statusScript = (real) => ({
       ...real,
       nodes: real.nodes.map((node, at) => (at === 0 ? { ...node, membership: "learner" } : node)),
     });
     const add = async (id: string) => {
-      api.depot.failure = new DepositoError("already-a-member", `node ${id} is a member already`);
+      api.service.failure = new DepositoError("already-a-member", `node ${id} is a member already`);
       return (await run(["node", "add", id, "127.0.0.1:4101"])).code;
     };
     assert.equal(await add("n1"), 6);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient, DepositoProblem, DigestMismatch, NodesUnreachable, type Retry } from "../../client/index.ts";
-import { streamOf } from "../../client/source.ts";
+import { toReadableStream } from "../../client/source.ts";
 import { answerLost, badWire, flipAfter } from "../client/support/bad-wire.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";
@@ -82,7 +82,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
 
   await t.test("bytes that are damaged on their way are noticed at either end", async () => {
     const toNode = () => badWire(second, { toNode: () => flipAfter(sizeBytes / 2) });
-    const inMemory = await new Response(streamOf(pseudoBytes(sizeBytes))).bytes();
+    const inMemory = await new Response(toReadableStream(pseudoBytes(sizeBytes))).bytes();
     await assert.rejects(through(await toNode()).put("damaged", inMemory), { slug: "digest-mismatch", status: 422 });
     await assert.rejects(client.stat("damaged"), { slug: "file-not-found" });
     const damaging = through(await toNode());

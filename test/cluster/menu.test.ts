@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
-import { isFree } from "../../cli/local/cluster-file.ts";
+import { isPortFree } from "../../cli/local/cluster-file.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { temporaryFolder } from "../support/serve.ts";
@@ -37,7 +37,7 @@ async function connectTo(
 async function freeServerPort(): Promise<number> {
   for (;;) {
     const [port = 0] = await freePorts(1);
-    if (await isFree("127.0.0.1", port + 100)) return port;
+    if (await isPortFree("127.0.0.1", port + 100)) return port;
   }
 }
 

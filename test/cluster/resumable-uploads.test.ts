@@ -3,7 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
-import { basic } from "../../cli/local/cluster-api.ts";
+import { basicAuth } from "../../cli/local/cluster-api.ts";
 import { startCluster } from "../support/cluster.ts";
 import { sendInParts } from "../support/send-in-parts.ts";
 
@@ -36,7 +36,7 @@ async function openBreakingPort(target: string, cuts: number[]): Promise<{ api: 
 test("Cluster: a file sent in parts outlives broken connections, a killed node and the loss of one", async (t) => {
   const cluster = await startCluster(t, { config: { repair: { graceMs: 2000 } } });
   const client = await cluster.registerClient();
-  const authorization = basic(client.credentials);
+  const authorization = basicAuth(client.credentials);
   const bytes = randomBytes(16 * MiB);
   const sha256 = createHash("sha256").update(bytes).digest("hex");
   const retrieved = async (name: string) => bytes.equals((await client.retrieve("n2", name)).bytes);

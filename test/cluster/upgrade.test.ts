@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { heldBackBy } from "../../client/held-back.ts";
+import { outdatedNodes } from "../../client/held-back.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
 import { auditHistory } from "../campaign/history-audit.ts";
 import { LogReader } from "../campaign/log-audit.ts";
@@ -51,7 +51,7 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
     const older = cluster.members.slice(at + 1).map(({ id }) => id);
     await cluster.eventually("the status names those that hold the group up", async () => {
       const status = await cluster.status();
-      return status !== undefined && isDeepStrictEqual(heldBackBy(status), older) ? true : undefined;
+      return status !== undefined && isDeepStrictEqual(outdatedNodes(status), older) ? true : undefined;
     });
   }
   await cluster.eventually("the group follows the newer rules", async () =>

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { request as httpRequest } from "node:http";
 import { test } from "node:test";
 import { request } from "undici";
-import { basic } from "../../cli/local/cluster-api.ts";
+import { basicAuth } from "../../cli/local/cluster-api.ts";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { descriptorsOf, peakMemoryBytes } from "../support/process-facts.ts";
@@ -153,7 +153,7 @@ test("Uploads and downloads on a whole cluster", async (t) => {
         const body = tenths(bytes, 6, async () => abort.abort());
         await request(`${cluster.node("n2").api}/v1/files/gone/${index}`, {
           method: "PUT",
-          headers: { authorization: basic(client.credentials), "deposito-replicas": "3" },
+          headers: { authorization: basicAuth(client.credentials), "deposito-replicas": "3" },
           body: body as never,
           signal: abort.signal,
         }).catch(() => undefined);
@@ -234,7 +234,7 @@ test("Uploads and downloads on a whole cluster", async (t) => {
         await other.kill();
         await cluster.waitForLeader(other);
         const { body, statusCode } = await request(`${door.api}/v1/files/download/${how}`, {
-          headers: { authorization: basic(client.credentials) },
+          headers: { authorization: basicAuth(client.credentials) },
         });
         assert.equal(statusCode, 200);
         const parts: Buffer[] = [];
@@ -287,7 +287,7 @@ test("Uploads and downloads on a whole cluster", async (t) => {
     const { record } = await client.deposit("n2", "large", repeat(block, sizeBytes), { replicas: 2 });
     assert.deepEqual({ sha256: record.sha256, size: record.size }, { sha256, size: sizeBytes });
     const { body } = await request(`${cluster.node("n2").api}/v1/files/large`, {
-      headers: { authorization: basic(client.credentials) },
+      headers: { authorization: basicAuth(client.credentials) },
     });
     const received = createHash("sha256");
     for await (const part of body as AsyncIterable<Buffer>) received.update(part);
@@ -309,7 +309,7 @@ async function expectContinue(cluster: Cluster, client: ApiClient, node: string,
   const asked = httpRequest(`${cluster.node(node).api}/v1/files/${name}`, {
     method: "PUT",
     headers: {
-      authorization: basic(client.credentials),
+      authorization: basicAuth(client.credentials),
       expect: "100-continue",
       "content-length": bytes.length,
       "repr-digest": `sha-256=:${createHash("sha256").update(bytes).digest("base64")}:`,

@@ -4,7 +4,7 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readFile } from "../../node/catalog/tables.ts";
 import type { FileCommand } from "../../node/catalog/types.ts";
-import { agreedTime, withLaterStamps } from "../../node/consensus/agreed-time.ts";
+import { clusterClock, withLaterTimestamps } from "../../node/consensus/agreed-time.ts";
 import { ann, deposit, edit, n1, n2, n3, nodes, refusal, remove, TestCatalog } from "../catalog/fixture.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
@@ -16,7 +16,7 @@ const yearMs = 365 * 86_400_000;
 /** How far the time by which files end is from that of the first node, where the others are so far from it. */
 function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
   const clock = new ManualClock();
-  const heard = (node: NodeId) => {
+  const gossipOf = (node: NodeId) => {
     const ahead = node === n1 ? 0 : others.get(node);
     const wallMs = ahead === undefined ? undefined : clock.wallMs() + ahead;
     return {
@@ -26,7 +26,7 @@ function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
     };
   };
   const members = nodes(others.size + 1).map((id) => ({ id })) as never;
-  return agreedTime({ group: { members: () => members }, heard, clock }).wallMs() - clock.wallMs();
+  return clusterClock({ cluster: { members: () => members }, gossipOf, clock }).wallMs() - clock.wallMs();
 }
 
 test("Rules: a leader whose clock is years ahead ends no file before the others would", () => {
@@ -76,11 +76,11 @@ test("Rules: the leader's clock counts beside one that is wrong, about the same,
 test("Rules: a clock that is set years ahead counts at no moment, also before the next frame of a peer", () => {
   const clock = new ManualClock();
   const rightMs = clock.wallMs();
-  const heard = (node: NodeId) => {
+  const gossipOf = (node: NodeId) => {
     const wallMs = node === n1 ? clock.wallMs() : rightMs;
     return { status: nodeStatus(node, { wallMs }), lastSeenWallMs: wallMs, alive: true };
   };
-  const agreed = agreedTime({ group: { members: () => nodes(3).map((id) => ({ id })) as never }, heard, clock });
+  const agreed = clusterClock({ cluster: { members: () => nodes(3).map((id) => ({ id })) as never }, gossipOf, clock });
   assert.equal(agreed.wallMs(), rightMs);
   clock.wallMs = () => rightMs + yearMs;
   assert.equal(agreed.wallMs(), rightMs);
@@ -110,12 +110,12 @@ test("Clocks: with one node down and one clock 40 days behind, a new file has th
 test("Clocks: a later stamp ends no lock and expires no file", () => {
   const catalog = new TestCatalog();
   const nowMs = 5000;
-  const apply = (command: Parameters<TestCatalog["apply"]>[0]) => catalog.apply(withLaterStamps(command, yearMs));
+  const apply = (command: Parameters<TestCatalog["apply"]>[0]) => catalog.apply(withLaterTimestamps(command, yearMs));
   const locked = { retention: { mode: "compliance", until: nowMs + 1 } } as const;
   const shorter = { retention: { mode: "compliance", until: nowMs } } as const;
   catalog.deposited(deposit("one", 1, [n1], { attributes: locked }));
   for (const command of [
-    remove({ at: nowMs, isForGood: true }),
+    remove({ at: nowMs, isPermanent: true }),
     edit({ at: nowMs, newName: parseFileName("moved") }),
     edit({ at: nowMs, attributes: shorter }),
   ])

@@ -75,11 +75,11 @@ function bench(
       onTrimmable: (through) => parts.durable.push(through),
       retention: new LogRetention({
         keepEntries: 4,
-        heldBytes: 1 << 20,
-        heldPerCatalog: 1,
-        keptPerCatalog: 0,
-        room: async () => ({ catalogBytes: 1, freeBytes: 1 << 30 }),
-        needs: () => (parts.isHeld ? [{ after: logIndex(0), isPresent: true }] : []),
+        activePeerBytes: 1 << 20,
+        activePeerCatalogRatio: 1,
+        awayPeerCatalogRatio: 0,
+        diskUsage: async () => ({ catalogBytes: 1, freeBytes: 1 << 30 }),
+        demands: () => (parts.isHeld ? [{ after: logIndex(0), isActive: true }] : []),
       }),
       onFatal: (error) => {
         parts.fatal.push(error);

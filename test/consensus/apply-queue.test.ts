@@ -13,16 +13,16 @@ function queueOf(count: number, limits = { maxUnappliedEntries: 4, maxUnappliedB
 }
 
 test("Apply queue: there is room below both limits only", () => {
-  assert.equal(queueOf(3).room, undefined);
-  assert.ok(queueOf(4).room instanceof Promise);
-  assert.ok(queueOf(3, { maxUnappliedEntries: 100, maxUnappliedBytes: 30 }).room instanceof Promise);
+  assert.equal(queueOf(3).backpressure, undefined);
+  assert.ok(queueOf(4).backpressure instanceof Promise);
+  assert.ok(queueOf(3, { maxUnappliedEntries: 100, maxUnappliedBytes: 30 }).backpressure instanceof Promise);
   assert.deepEqual(queueOf(3).depth, { count: 3, sizeBytes: 30 });
 });
 
 test("Apply queue: what waits for room is told once there is some, not before", async () => {
   const queue = queueOf(6);
   let told = 0;
-  const waiting = [queue.room, queue.room].map(async (room) => {
+  const waiting = [queue.backpressure, queue.backpressure].map(async (room) => {
     await room;
     told += 1;
   });
@@ -40,7 +40,7 @@ test("Apply queue: what waits for room is told once there is some, not before", 
 
 test("Apply queue: the end makes room", async () => {
   const ended = queueOf(6);
-  const waiting = ended.room;
+  const waiting = ended.backpressure;
   ended.release();
   await waiting;
 });

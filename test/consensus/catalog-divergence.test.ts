@@ -32,7 +32,7 @@ describe("replicated catalog: damage", () => {
     assert.ok(hasCode(await damaged.died, "catalog-damaged"));
     assert.deepEqual([leader.fatal, good.fatal], [[], []], "one against two is not believed");
 
-    await damaged.stores.condemnCatalog();
+    await damaged.stores.markCatalogDamaged();
     await group.stop(damaged.id);
     const healed = await group.startNode(damaged.id);
     await healed.replicated.barrier();

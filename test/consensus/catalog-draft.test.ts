@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { foundingWrites, readMeta } from "../../node/catalog/apply.ts";
 import { DigestAccumulator } from "../../node/catalog/digest.ts";
-import { everyRow } from "../../node/catalog/keys.ts";
+import { allRowsRange } from "../../node/catalog/keys.ts";
 import { metaWrite } from "../../node/catalog/meta.ts";
 import type { CatalogReader, Write } from "../../node/catalog/types.ts";
 import { pullSnapshot } from "../../node/consensus/snapshot-install.ts";
@@ -49,7 +49,7 @@ function serve(catalog: MapCatalog) {
     store: () => store,
     term: () => term(1),
     clock: new SelfWindingClock(),
-    chance: systemChance,
+    random: systemRandom,
     limits: { chunkBytes: 300_000, pageRows: 100 },
     onChunk: ({ rows }) => {
       for (const { key, value } of rows) sent.bytes += key.length + value.length;
@@ -61,7 +61,7 @@ function serve(catalog: MapCatalog) {
 /** What one node has after it has pulled a catalog from `sources`, in their order. */
 async function pulled(
   sources: ReadonlyMap<NodeId, (at: SnapshotCursor | undefined) => Promise<SnapshotChunk>>,
-  present?: CatalogReader,
+  currentCatalog?: CatalogReader,
 ): Promise<MapCatalog> {
   const made = new MapCatalog();
   const installer: Partial<CatalogInstaller> = {
@@ -80,9 +80,9 @@ async function pulled(
       },
     },
     sources: () => [...sources.keys()],
-    begin: async () => installer as CatalogInstaller,
-    present,
-    atLeast: () => logIndex(0),
+    createInstaller: async () => installer as CatalogInstaller,
+    currentCatalog,
+    minIndex: () => logIndex(0),
     clock: new SelfWindingClock(),
     logger: silentLogger,
     signal: new AbortController().signal,
@@ -90,7 +90,7 @@ async function pulled(
   return made;
 }
 
-const rowsOf = (catalog: MapCatalog) => catalog.range({ ...everyRow, limit: Number.POSITIVE_INFINITY });
+const rowsOf = (catalog: MapCatalog) => catalog.range({ ...allRowsRange, limit: Number.POSITIVE_INFINITY });
 const gone = () => new DepositoError("peer-unreachable", "gone");
 const all: Values = new Map(Array.from({ length: rowCount }, (_, at) => [at, 0]));
 

@@ -64,7 +64,12 @@ describe("replicated catalog: snapshots", () => {
   });
 
   test("a leader does not keep its log for ever: a node that is too slow for that starts over, and gets there", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, { ...short, heldBytes: 4096, heldPerCatalog: 0 }, patient);
+    const group = await ReplicationGroup.start(
+      t,
+      3,
+      { ...short, activePeerBytes: 4096, activePeerCatalogRatio: 0 },
+      patient,
+    );
     const { leader, behind } = await leaveOneBehind(group, 400);
     let begun = 0;
     group.onChunk = async (_from, at) => {

@@ -200,7 +200,10 @@ describe("driver: the rest of a step", () => {
 
   test("once all is there again that was promised, the log is told, behind what was written before", async () => {
     const heard: string[] = [];
-    const { core, log, step } = buildDriver({ lostPromises: true, events: { refilled: () => heard.push("refilled") } });
+    const { core, log, step } = buildDriver({
+      lostPromises: true,
+      events: { acksRecovered: () => heard.push("refilled") },
+    });
     step({ append: [entry(2)] });
     core.lostPromises = false;
     for (const what of ["persist 2@1", "refilled"]) assert.equal(await log.finishNext(), what);
@@ -286,8 +289,8 @@ function driverOfThree() {
       lastIndex: logIndex(1),
       applied: logIndex(1),
       commitIndex: logIndex(1),
-      lostPromises: false,
-      promised: { index: logIndex(1), term: term(1) },
+      lostAcks: false,
+      acknowledged: { index: logIndex(1), term: term(1) },
       electionTimeoutMs: 500,
       heartbeatMs: 50,
       maxAppendBytes: 1 << 20,
@@ -302,9 +305,9 @@ function driverOfThree() {
     send: (each) => sent.push(each),
     events: noEvents,
     onFatal: (error) => assert.fail(String(error)),
-    room: () => undefined,
+    backpressure: () => undefined,
     onSynced: () => undefined,
-    fullRoundBytes: 1 << 20,
+    maxProposalBatchBytes: 1 << 20,
   });
   return { log, clock, sent, driver };
 }

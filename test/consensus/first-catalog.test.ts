@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply.ts";
 import { commandWindowEntries } from "../../node/catalog/limits.ts";
-import { FirstCatalog, lastCommandIn } from "../../node/consensus/first-catalog.ts";
+import { InitialCatalogPull, lastCommittedCommand } from "../../node/consensus/first-catalog.ts";
 import { SnapshotServer } from "../../node/consensus/snapshot-source.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import type { CatalogStore } from "../../node/storage/types.ts";
@@ -23,7 +23,7 @@ function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
   const { logger, said } = recordedLog(atLeast === 0 ? "info" : "error");
   const asked: NodeId[] = [];
   const stop = new AbortController();
-  const first = new FirstCatalog({
+  const first = new InitialCatalogPull({
     self: member("n1"),
     peers: {
       snapshotChunk: (from) => {
@@ -32,8 +32,8 @@ function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
       },
     },
     sources: () => [...answers.keys()],
-    begin: () => Promise.reject(new Error("nothing to write")),
-    atLeast: () => logIndex(atLeast),
+    createInstaller: () => Promise.reject(new Error("nothing to write")),
+    minIndex: () => logIndex(atLeast),
     clock,
     logger,
     signal: stop.signal,
@@ -138,18 +138,18 @@ async function pullWith(
     store: () => ({ snapshot: async () => catalog.snapshot() }) as Partial<CatalogStore> as CatalogStore,
     term: () => term(1),
     clock,
-    chance: systemChance,
+    random: systemRandom,
     limits: { chunkBytes: 1 << 20, pageRows: 100 },
     onChunk: () => undefined,
   });
   const recovered = { base: { index: logIndex(1), term: term(1) }, commitIndex: logIndex(logged.length + 1) };
-  return new FirstCatalog({
+  return new InitialCatalogPull({
     self,
     peers: { snapshotChunk: (_from, at) => source.chunk(self.id, at) },
     sources: () => [n2],
-    begin: () => Promise.reject(new Error("it is written")),
-    atLeast: () => logIndex(1),
-    newest: await lastCommandIn({ recovered, read: async () => logged }, commandWindowEntries),
+    createInstaller: () => Promise.reject(new Error("it is written")),
+    minIndex: () => logIndex(1),
+    lastCommand: await lastCommittedCommand({ recovered, read: async () => logged }, commandWindowEntries),
     clock,
     logger: silentLogger,
     signal,

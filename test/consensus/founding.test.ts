@@ -14,13 +14,13 @@ import { foundingWrites } from "../../node/catalog/apply.ts";
 import { keyText } from "../../node/catalog/keys.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
 import { readLevel } from "../../node/catalog/tables.ts";
-import type { Address, CatalogView, Founding, MemberFacts, MemberState } from "../../node/catalog/types.ts";
-import { agreeOnFounding, type Beginning, foundingOf } from "../../node/consensus/founding.ts";
+import type { Address, CatalogView, Founding, MemberInfo, MemberState } from "../../node/catalog/types.ts";
+import { agreeOnFounding, createFounding, type FoundOrJoin } from "../../node/consensus/founding.ts";
 import type { Hello, Roster } from "../../node/peers/calls/hello.ts";
 import { SelfWindingClock } from "../simulator/disk/self-winding-clock.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
-function member(id: string, port: number): MemberFacts {
+function member(id: string, port: number): MemberInfo {
   const address = { host: "127.0.0.1", port };
   return {
     id: parseNodeId(id) as NodeId,
@@ -35,7 +35,7 @@ function member(id: string, port: number): MemberFacts {
 /** The group of `members` as one of them tells of it. */
 function rosterOf(
   founding: Founding,
-  members: readonly (MemberFacts & { readonly state?: MemberState; readonly life?: LogIndex })[] = founding.members,
+  members: readonly (MemberInfo & { readonly state?: MemberState; readonly life?: LogIndex })[] = founding.members,
   applied = 1,
 ): Roster {
   const { clusterId, clusterName } = founding;
@@ -74,13 +74,13 @@ class Seeds {
   }
 
   /** What the group is founded with, as `self` finds out. */
-  async found(self: MemberFacts, seeds?: readonly MemberFacts[]): Promise<Founding> {
+  async found(self: MemberInfo, seeds?: readonly MemberInfo[]): Promise<Founding> {
     const beginning = await this.begin(self, seeds);
     assert.equal(beginning.type, "found");
-    return (beginning as Extract<Beginning, { type: "found" }>).founding;
+    return (beginning as Extract<FoundOrJoin, { type: "found" }>).founding;
   }
 
-  begin(self: MemberFacts, seeds: readonly MemberFacts[] = [n1, n2, n3], restored?: BackupId): Promise<Beginning> {
+  begin(self: MemberInfo, seeds: readonly MemberInfo[] = [n1, n2, n3], restored?: BackupId): Promise<FoundOrJoin> {
     const enough = new AbortController();
     this.#clock.after(this.patienceMs, () => enough.abort(new Error("enough")));
     return agreeOnFounding({
@@ -88,7 +88,7 @@ class Seeds {
       self,
       restored,
       seeds,
-      introduce: (hello) => this.hellos.set(self.peer.port, hello),
+      setHello: (hello) => this.hellos.set(self.peer.port, hello),
       onWaiting: (reason) => this.reasons.add(reason),
       hello: async ({ port }: Address) => {
         this.#asked += 1;
@@ -115,8 +115,8 @@ describe("founding on a backup", () => {
     const all = [n1, n2, n3];
     const beginnings = await Promise.all(all.map((self) => seeds.begin(self, all, backup)));
     for (const beginning of beginnings)
-      assert.deepEqual(beginning, { type: "found", founding: foundingOf("test", all, backup) });
-    assert.notEqual(foundingOf("test", all, backup).clusterId, foundingOf("test", all).clusterId);
+      assert.deepEqual(beginning, { type: "found", founding: createFounding("test", all, backup) });
+    assert.notEqual(createFounding("test", all, backup).clusterId, createFounding("test", all).clusterId);
   });
 
   test("no node founds while one of them brings another one, or none, and each says which", async () => {
@@ -140,14 +140,14 @@ describe("founding on a backup", () => {
 
   test("one that comes late founds what the others did; nodes of the former group that are lost do not count", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2], backup);
+    const founding = createFounding("test", [n1, n2], backup);
     const roster = rosterOf(founding, [n1, n2, { ...n3, state: "lost" }], 900);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await seeds.begin(n2, [n1, n2], backup), { type: "found", founding });
   });
 
   test("one that comes late, after the members changed, joins the group that has all that came since", async () => {
-    const founding = foundingOf("test", [n1, n2, n3], backup);
+    const founding = createFounding("test", [n1, n2, n3], backup);
     const n4 = { ...member("n4", 4), life: logIndex(900) };
     for (const members of [
       [n1, n2, n3, n4],
@@ -162,7 +162,7 @@ describe("founding on a backup", () => {
 
   test("one that meets a group without it waits to be added: the group does not give way to a backup", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2]);
+    const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     const beginning = seeds.begin(n3, [n1, n2, n3], backup);
     await seeds.rounds(2);
@@ -174,7 +174,7 @@ describe("founding on a backup", () => {
 
   test("one that a running group knows by another directory ends, and does not say to restore that group", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, { ...n2, incarnation: newIncarnation() }, n3]);
+    const founding = createFounding("test", [n1, { ...n2, incarnation: newIncarnation() }, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     await assert.rejects(
       seeds.begin(n2, [n1, n2, n3], backup),
@@ -208,17 +208,17 @@ describe("founding", () => {
 
   test("a seed that comes late founds with the first roster while that has not changed", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2, n3]);
+    const founding = createFounding("test", [n1, n2, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, founding.members, 700) });
     assert.deepEqual(await seeds.found(n2), founding);
   });
 
   test("a seed that comes late begins by the rules of the others, and not by those of its own release", async () => {
     const seeds = new Seeds();
-    const released = foundingOf("test", [n1, n2, n3], undefined, firstLevel);
+    const released = createFounding("test", [n1, n2, n3], undefined, firstLevel);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(released, released.members, 700) });
     assert.equal(readLevel(catalogOf(await seeds.found(n2))), firstLevel);
-    const newer = rosterOf(foundingOf("test", [n1, n2, n3], undefined, currentLevel + 1));
+    const newer = rosterOf(createFounding("test", [n1, n2, n3], undefined, currentLevel + 1));
     seeds.hellos.set(1, { self: n1, roster: newer });
     assert.deepEqual(await seeds.begin(n3), { type: "join", roster: newer }, "it cannot follow, and learns that there");
   });
@@ -234,7 +234,7 @@ describe("founding", () => {
 
   test("a seed that comes late, after the members changed, joins what the group is now", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2, n3]);
+    const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2], 9);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await seeds.begin(n2), { type: "join", roster });
@@ -242,7 +242,7 @@ describe("founding", () => {
 
   test("a seed that never came, was removed and added again, joins: the first roster is another life's", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2, n3]);
+    const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(40) }], 700);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await seeds.begin(n3), { type: "join", roster });
@@ -251,7 +251,7 @@ describe("founding", () => {
 
   test("a node that was added joins, by the newest of the rosters it hears of", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2]);
+    const founding = createFounding("test", [n1, n2]);
     const newer = rosterOf(founding, [n1, n2, n3], 9);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, [n1, n2], 8) });
     seeds.hellos.set(2, { self: n2, roster: newer });
@@ -260,14 +260,14 @@ describe("founding", () => {
 
   test("a node whose directory was emptied is refused by those who knew it", async () => {
     const seeds = new Seeds();
-    seeds.hellos.set(1, { self: n1, roster: rosterOf(foundingOf("test", [n1, n2, n3])) });
+    seeds.hellos.set(1, { self: n1, roster: rosterOf(createFounding("test", [n1, n2, n3])) });
     const emptied = { ...n2, incarnation: newIncarnation() };
     await assert.rejects(seeds.found(emptied), (error) => hasCode(error, "data-directory-foreign"));
   });
 
   test("a node that the group does not have waits, and says how to add it, until it is added", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2]);
+    const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     const beginning = seeds.begin(n3);
     await seeds.rounds(2);
@@ -282,7 +282,7 @@ describe("founding", () => {
 
   test("a new life of an id waits while the former one leaves", async () => {
     const seeds = new Seeds();
-    const founding = foundingOf("test", [n1, n2, n3]);
+    const founding = createFounding("test", [n1, n2, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, [n1, n2, { ...n3, state: "leaving" }], 7) });
     const emptied = { ...n3, incarnation: newIncarnation() };
     const beginning = seeds.begin(emptied);
@@ -294,7 +294,7 @@ describe("founding", () => {
 
   test("nodes of another cluster are not joined", async () => {
     const seeds = new Seeds();
-    seeds.hellos.set(1, { self: n1, roster: rosterOf(foundingOf("other", [n1, n2, n3])) });
+    seeds.hellos.set(1, { self: n1, roster: rosterOf(createFounding("other", [n1, n2, n3])) });
     await assert.rejects(seeds.begin(n2), (error) => hasCode(error, "config-invalid"));
   });
 
@@ -332,7 +332,7 @@ describe("founding", () => {
     assert.equal(founded, false);
     const emptied = { ...n3, incarnation: newIncarnation() };
     seeds.hellos.set(3, { self: emptied, roster: undefined });
-    assert.deepEqual(await early, foundingOf("test", [n1, n2, emptied], undefined, firstLevel));
+    assert.deepEqual(await early, createFounding("test", [n1, n2, emptied], undefined, firstLevel));
   });
 
   test("a node told to stop while it waits does so at once, though a seed never answers", async () => {
@@ -342,7 +342,7 @@ describe("founding", () => {
       self: n1,
       seeds: [n1, n2],
       onWaiting: () => undefined,
-      introduce: () => setImmediate(() => stop.abort(new DepositoError("no-quorum", "stopping"))),
+      setHello: () => setImmediate(() => stop.abort(new DepositoError("no-quorum", "stopping"))),
       hello: () => new Promise(() => undefined),
       clock: new SelfWindingClock(),
       logger: silentLogger,
@@ -360,7 +360,7 @@ describe("founding", () => {
       clusterName: "test",
       self: n1,
       seeds: [n1, n2, n3],
-      introduce: () => undefined,
+      setHello: () => undefined,
       onWaiting: (reason) => reasons.add(reason),
       hello: async ({ port }) => {
         setImmediate(() => clock.advance(1000));
@@ -387,7 +387,7 @@ describe("founding", () => {
       clusterName: "test",
       self: n1,
       seeds: [n1, n2],
-      introduce: () => undefined,
+      setHello: () => undefined,
       onWaiting: () => undefined,
       hello: () => Promise.reject(bug),
       clock: new SelfWindingClock(),

@@ -13,37 +13,52 @@ describe("gossip", () => {
   test("a node is alive while it is connected and heard of; its last status stays known when it is not", () => {
     const clock = new ManualClock();
     let connected = true;
-    const gossip = new GossipTable({ self: n1, clock, isConnected: () => connected, ownStatus: () => nodeStatus(n1) });
+    const gossip = new GossipTable({
+      self: n1,
+      clock,
+      isConnected: () => connected,
+      buildLocalStatus: () => nodeStatus(n1),
+    });
     assert.equal(gossip.of(n2), undefined);
-    gossip.heardFrom(n2);
+    gossip.markSeen(n2);
     assert.equal(gossip.of(n2), undefined, "any frame shows that it lives, but only a status says what it is");
-    gossip.heardFrom(n2, nodeStatus(n2));
+    gossip.markSeen(n2, nodeStatus(n2));
     clock.advance(2000);
     assert.equal(gossip.of(n2)?.alive, true);
-    gossip.heardFrom(n2);
+    gossip.markSeen(n2);
     clock.advance(2000);
     assert.equal(gossip.of(n2)?.alive, true);
     assert.equal(gossip.of(n2)?.lastSeenWallMs, clock.wallMs() - 2000);
     clock.advance(1000);
     assert.equal(gossip.of(n2)?.alive, false);
-    gossip.heardFrom(n2);
+    gossip.markSeen(n2);
     connected = false;
     assert.deepEqual([gossip.of(n2)?.alive, gossip.of(n2)?.status.node], [false, n2]);
   });
 
   test("a node that was never heard of is silent once it has had the time to say something", () => {
     const clock = new ManualClock();
-    const gossip = new GossipTable({ self: n1, clock, isConnected: () => true, ownStatus: () => nodeStatus(n1) });
+    const gossip = new GossipTable({
+      self: n1,
+      clock,
+      isConnected: () => true,
+      buildLocalStatus: () => nodeStatus(n1),
+    });
     assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, false], "this process may have just begun");
     clock.advance(3000);
     assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, true]);
-    gossip.heardFrom(n2);
+    gossip.markSeen(n2);
     assert.equal(gossip.isSilent(n2), false);
   });
 
   test("a node knows its own status as it is now", () => {
     const clock = new ManualClock();
-    const gossip = new GossipTable({ self: n1, clock, isConnected: () => false, ownStatus: () => nodeStatus(n1) });
+    const gossip = new GossipTable({
+      self: n1,
+      clock,
+      isConnected: () => false,
+      buildLocalStatus: () => nodeStatus(n1),
+    });
     assert.deepEqual(gossip.of(n1), { status: nodeStatus(n1), lastSeenWallMs: clock.wallMs(), alive: true });
   });
 });
@@ -64,9 +79,9 @@ describe("member directory", () => {
     });
     assert.deepEqual(directory.self, self);
     assert.deepEqual(directory.peers(), [{ id: n2, address: moved }]);
-    assert.equal(directory.admits(n2, second.incarnation), true);
-    assert.equal(directory.admits(n2, newIncarnation()), false, "an older incarnation is no member");
-    assert.equal(directory.admits(n3, newIncarnation()), false, "so is who is only configured");
+    assert.equal(directory.isMember(n2, second.incarnation), true);
+    assert.equal(directory.isMember(n2, newIncarnation()), false, "an older incarnation is no member");
+    assert.equal(directory.isMember(n3, newIncarnation()), false, "so is who is only configured");
   });
 
   test("a member that is not configured is where the catalog says", () => {
@@ -84,7 +99,7 @@ describe("member directory", () => {
       members: () => undefined,
     });
     assert.deepEqual(directory.peers(), [{ id: n2, address: moved }]);
-    assert.equal(directory.admits(n2, newIncarnation()), true);
-    assert.equal(directory.admits(n3, newIncarnation()), false);
+    assert.equal(directory.isMember(n2, newIncarnation()), true);
+    assert.equal(directory.isMember(n3, newIncarnation()), false);
   });
 });

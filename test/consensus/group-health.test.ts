@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
-import { GroupHealth } from "../../node/consensus/group-health.ts";
+import { QuorumMonitor } from "../../node/consensus/group-health.ts";
 import type { Configuration, RaftStatus } from "../../node/raft/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
@@ -27,16 +27,16 @@ function watched(configuration: Partial<Configuration>, lost: readonly NodeId[])
     applied: logIndex(1),
     last: { index: logIndex(1), term: term(1) },
     configuration: { voters: [n1, n2, n3], outgoing: [], learners: [], learnersNext: [], ...configuration },
-    lostPromises: group.lost.has(n1),
+    lostAcks: group.lost.has(n1),
     progress: new Map(),
   });
-  const health = new GroupHealth({
+  const health = new QuorumMonitor({
     self: n1,
     refusal: () => group.refusal,
     clock,
     logger,
     raft,
-    heard: (node) => {
+    gossipOf: (node) => {
       if (node === n5) return undefined;
       return { status: nodeStatus(node, { lostPromises: group.lost.has(node) }), lastSeenWallMs: 0, alive: true };
     },
@@ -48,10 +48,10 @@ function watched(configuration: Partial<Configuration>, lost: readonly NodeId[])
 test("Group health: where a majority lost promises no node can be elected, and this node says what to do", () => {
   const { clock, said, health } = watched({}, [n1, n3]);
   clock.advance(5000);
-  assert.equal(health.trouble, undefined, "a leader may be there and not be heard of yet");
+  assert.equal(health.operatorAlert, undefined, "a leader may be there and not be heard of yet");
   clock.advance(1000);
-  assert.match(health.trouble ?? "", /no node can be elected: n1, n3 lost entries .*docs\/operations\.md/);
-  assert.deepEqual(said, [health.trouble]);
+  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost entries .*docs\/operations\.md/);
+  assert.deepEqual(said, [health.operatorAlert]);
   clock.advance(60_000);
   assert.equal(said.length, 2, "once a minute");
   health.stop();
@@ -63,40 +63,40 @@ test("Group health: a node that all others refuse says so, and why, until a lead
   const { clock, said, group, health } = watched({}, []);
   group.refusal = "n2 did not prove to be it (is the cluster secret the same on both nodes?)";
   clock.advance(6000);
-  assert.match(health.trouble ?? "", /refuse this one: n2 .*is the cluster secret the same on both nodes/);
-  assert.deepEqual(said, [health.trouble]);
+  assert.match(health.operatorAlert ?? "", /refuse this one: n2 .*is the cluster secret the same on both nodes/);
+  assert.deepEqual(said, [health.operatorAlert]);
   group.leader = n2;
   clock.advance(1000);
-  assert.equal(health.trouble, undefined);
+  assert.equal(health.operatorAlert, undefined);
   health.stop();
 });
 
 test("Group health: a voter that was not heard of may be sound, and a learner does not count", () => {
   const five = watched({ voters: ids }, [n2, n3]);
   five.clock.advance(60_000);
-  assert.equal(five.health.trouble, undefined);
+  assert.equal(five.health.operatorAlert, undefined);
   const learners = watched({ learners: [n4] }, [n2, n4]);
   learners.clock.advance(60_000);
-  assert.equal(learners.health.trouble, undefined);
+  assert.equal(learners.health.operatorAlert, undefined);
 });
 
 test("Group health: in a joint configuration each majority must be sound", () => {
   const { clock, health } = watched({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
   clock.advance(60_000);
-  assert.match(health.trouble ?? "", /n1, n2/);
+  assert.match(health.operatorAlert ?? "", /n1, n2/);
 });
 
 test("Group health: a leader mends it, however many lost promises; the word is taken back", () => {
   const { clock, group, health } = watched({}, [n1, n2, n3]);
   clock.advance(10_000);
-  assert.ok(health.trouble !== undefined);
+  assert.ok(health.operatorAlert !== undefined);
   group.leader = n2;
   clock.advance(1000);
-  assert.equal(health.trouble, undefined);
+  assert.equal(health.operatorAlert, undefined);
 });
 
 test("Group health: a node on its own that lost promises has no other to refill it", () => {
   const { clock, health } = watched({ voters: [n1] }, [n1]);
   clock.advance(10_000);
-  assert.match(health.trouble ?? "", /n1 lost entries/);
+  assert.match(health.operatorAlert ?? "", /n1 lost entries/);
 });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import {
-  heldByOthers,
-  type LogNeed,
+  appliedByOthers,
+  type LogDemand,
   LogRetention,
-  needsOf,
+  logDemandsOf,
   type RetentionLimits,
 } from "../../node/consensus/log-retention.ts";
 import type { Gossip } from "../../node/consensus/types.ts";
@@ -15,23 +15,23 @@ const at = (index: number) => ({ index: logIndex(index), term: term(1) });
 
 /** A retention that has seen `through` entries of 100 bytes applied, one at a time, beside a catalog of 4,000. */
 function retention(through: number, limits: Partial<RetentionLimits> = {}) {
-  const needs: LogNeed[] = [];
+  const needs: LogDemand[] = [];
   const disk = { catalogBytes: 4000, freeBytes: 1 << 30 };
   const kept = new LogRetention({
-    needs: () => needs,
-    room: async () => disk,
+    demands: () => needs,
+    diskUsage: async () => disk,
     keepEntries: 10,
-    heldBytes: 1 << 20,
-    heldPerCatalog: 4,
-    keptPerCatalog: 0.5,
+    activePeerBytes: 1 << 20,
+    activePeerCatalogRatio: 4,
+    awayPeerCatalogRatio: 0.5,
     ...limits,
   });
   for (let index = 1; index <= through; index += 1) kept.applied(at(index), 100);
   return { disk, needs, kept };
 }
 
-const present = (after: number): LogNeed => ({ after: logIndex(after), isPresent: true });
-const away = (after: number): LogNeed => ({ after: logIndex(after), isPresent: false });
+const present = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
+const away = (after: number): LogDemand => ({ after: logIndex(after), isActive: false });
 
 test("Log retention: the last entries are kept for followers that are a little behind", async () => {
   const { kept } = retention(100);
@@ -53,10 +53,10 @@ test("Log retention: what a node that is there will need is kept, and no more", 
 });
 
 test("Log retention: for a node that is there the log may outgrow the catalog some times over, and always has some room", async () => {
-  const small = retention(400, { heldBytes: 10_000 });
+  const small = retention(400, { activePeerBytes: 10_000 });
   small.needs.push(present(0));
   assert.deepEqual(await small.kept.trimThrough(logIndex(400)), at(240), "16,000 bytes");
-  const least = retention(400, { heldBytes: 30_000 });
+  const least = retention(400, { activePeerBytes: 30_000 });
   least.needs.push(present(0));
   assert.deepEqual(await least.kept.trimThrough(logIndex(400)), at(100));
 });
@@ -82,12 +82,12 @@ test("Log retention: the log never takes more room than it leaves free", async (
 test("Log retention: while the disk cannot say what is free, nothing is trimmed", async () => {
   const { kept } = retention(100);
   const blind = new LogRetention({
-    needs: () => [],
-    room: () => Promise.reject(new Error("EIO")),
+    demands: () => [],
+    diskUsage: () => Promise.reject(new Error("EIO")),
     keepEntries: 0,
-    heldBytes: 0,
-    heldPerCatalog: 0,
-    keptPerCatalog: 0,
+    activePeerBytes: 0,
+    activePeerCatalogRatio: 0,
+    awayPeerCatalogRatio: 0,
   });
   blind.applied(at(1), 100);
   assert.equal(await blind.trimThrough(logIndex(1)), undefined);
@@ -123,7 +123,7 @@ test("Log retention: every node knows what the others lack, also who pulls a cat
     [n5, said(n5, 61_000, 1)],
   ]);
   assert.deepEqual(
-    needsOf([n2, n3, n4, n5, n6], (node) => heard.get(node), { wallMs: () => nowMs }),
+    logDemandsOf([n2, n3, n4, n5, n6], (node) => heard.get(node), { wallMs: () => nowMs }),
     [present(7), present(0), present(7), away(7), away(0)],
   );
 });
@@ -137,7 +137,7 @@ test("Held by others: what a majority has applied without this node, of those th
     [n4, 60],
   ]);
   const heldAmong = (voters: readonly NodeId[]) =>
-    heldByOthers(n1, { voters, outgoing: [], learners: [], learnersNext: [] }, (node) => {
+    appliedByOthers(n1, { voters, outgoing: [], learners: [], learnersNext: [] }, (node) => {
       const status = nodeStatus(node, { applied: logIndex(applied.get(node) ?? 99) });
       return { status, lastSeenWallMs: 0, alive: node !== n5 };
     });

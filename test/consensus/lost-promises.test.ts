@@ -81,13 +81,13 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const refused = refusals(group, damagedId, 5);
     const lacking = await group.startNode(lackingId);
     const damaged = await group.startNode(damagedId);
-    assert.equal(damaged.replicated.raft().lostPromises, true);
+    assert.equal(damaged.replicated.raft().lostAcks, true);
     await refused;
     group.onWire = () => [0];
     assert.equal(lacking.replicated.raft().leader, undefined);
 
     await group.startNode(leader.id);
-    await group.until("it is refilled", () => !damaged.replicated.raft().lostPromises);
+    await group.until("it is refilled", () => !damaged.replicated.raft().lostAcks);
     await damaged.replicated.barrier();
     assert.ok(readClient(damaged.replicated.catalog, clientId));
     await group.stop((await group.leader()).id);
@@ -98,7 +98,7 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const { group, clientId } = await stoppedGroup(t, [n2, n3]);
     for (const id of group.ids) await group.startNode(id);
     assert.equal((await group.leader()).id, n1);
-    await group.until("both are refilled", () => group.nodes.every((each) => !each.replicated.raft().lostPromises));
+    await group.until("both are refilled", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
     await group.stop(n1);
     const next = await group.leader();
     await registers(next);
@@ -127,11 +127,11 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const first = await group.startNode(former.id);
     const { term } = leader.replicated.raft();
     await group.until("it hears the leader", () => first.replicated.raft().leader === leader.id);
-    assert.equal(first.replicated.raft().lostPromises, true);
+    assert.equal(first.replicated.raft().lostAcks, true);
     await group.stop(former.id);
     group.onWire = () => [0];
     const second = await group.startNode(former.id);
-    await group.until("it is refilled", () => !second.replicated.raft().lostPromises);
+    await group.until("it is refilled", () => !second.replicated.raft().lostAcks);
     assert.equal(leader.replicated.raft().term, term, "and no leader was deposed for it");
     await group.stop(leader.id);
     await registers(await group.leader());
@@ -146,10 +146,10 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const { term } = leader.replicated.raft();
     damage(join(group.folderOf(id), "hard-state"), 100);
     const damaged = await group.startNode(id);
-    await group.until("it counts again", () => !damaged.replicated.raft().lostPromises);
+    await group.until("it counts again", () => !damaged.replicated.raft().lostAcks);
     assert.deepEqual([leader.replicated.raft().role, leader.replicated.raft().term], ["leader", term]);
     await group.stop(id);
-    assert.equal((await group.startNode(id)).replicated.raft().lostPromises, false, "the disk remembers");
+    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false, "the disk remembers");
   });
 
   test("is in doubt still when it is restarted before all is refilled, and never again after that", async (t) => {
@@ -174,18 +174,18 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     };
     const before = await group.startNode(id);
     await refilling.promise;
-    assert.equal(before.replicated.raft().lostPromises, true);
+    assert.equal(before.replicated.raft().lostAcks, true);
     await group.stop(id);
     const after = await group.startNode(id);
-    assert.equal(after.replicated.raft().lostPromises, true, "the disk remembers");
+    assert.equal(after.replicated.raft().lostAcks, true, "the disk remembers");
     group.onArrival = (_to, frame) => frame;
-    await group.until("it is refilled", () => !after.replicated.raft().lostPromises);
+    await group.until("it is refilled", () => !after.replicated.raft().lostAcks);
     const clientId = newClientId();
     await leader.replicated.propose(registerClient(clientId));
     await after.replicated.barrier();
     assert.ok(readClient(after.replicated.catalog, clientId));
     await group.stop(id);
-    assert.equal((await group.startNode(id)).replicated.raft().lostPromises, false);
+    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false);
   });
 
   test("and with it a majority, while the node that has all is away: none is elected, and both say so and what to do", async (t) => {
@@ -196,7 +196,7 @@ describe("a voter whose log lost promised entries, on real stores", () => {
       group.nodes.every((node) => /no node can be elected: n2, n3 lost entries.*docs\/operations\.md/.test(says(node))),
     );
     for (const { replicated } of group.nodes) {
-      assert.equal(replicated.trouble(), replicated.readiness().reasons[0]);
+      assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);
       assert.equal(replicated.raft().leader, undefined);
     }
   });

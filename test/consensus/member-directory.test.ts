@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { type NodeId, newIncarnation, parseNodeId } from "../../node/base/ids.ts";
-import type { MemberFacts } from "../../node/catalog/types.ts";
+import type { MemberInfo } from "../../node/catalog/types.ts";
 import { MemberDirectory } from "../../node/consensus/member-directory.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"].map((id) => parseNodeId(id)) as [NodeId, NodeId, NodeId, NodeId];
 
-function member(id: NodeId, port: number): MemberFacts {
+function member(id: NodeId, port: number): MemberInfo {
   const address = { host: "127.0.0.1", port };
   return {
     id,
@@ -18,7 +18,7 @@ function member(id: NodeId, port: number): MemberFacts {
   };
 }
 
-function directory(members: readonly MemberFacts[] | undefined): MemberDirectory {
+function directory(members: readonly MemberInfo[] | undefined): MemberDirectory {
   return new MemberDirectory({
     self: () => ({ nodeId: n1, incarnation: newIncarnation(), clusterId: undefined }),
     configured: [n1, n2, n3].map((id, index) => ({ id, peer: { host: "127.0.0.1", port: 100 + index } })),
@@ -30,15 +30,15 @@ describe("Member directory", () => {
   test("a member is admitted in its present life only, and a configured node that is no member is not", () => {
     const members = [member(n1, 1), member(n2, 2)];
     const known = directory(members);
-    assert.equal(known.admits(n2, members[1]?.incarnation ?? newIncarnation()), true);
-    assert.equal(known.admits(n2, newIncarnation()), false);
-    assert.equal(known.admits(n3, newIncarnation()), false);
+    assert.equal(known.isMember(n2, members[1]?.incarnation ?? newIncarnation()), true);
+    assert.equal(known.isMember(n2, newIncarnation()), false);
+    assert.equal(known.isMember(n3, newIncarnation()), false);
   });
 
   test("without a catalog the configured nodes are admitted, so that one can be pulled from them", () => {
     const blind = directory(undefined);
-    assert.equal(blind.admits(n2, newIncarnation()), true);
-    assert.equal(blind.admits(n4, newIncarnation()), false);
+    assert.equal(blind.isMember(n2, newIncarnation()), true);
+    assert.equal(blind.isMember(n4, newIncarnation()), false);
   });
 
   test("the configuration says where a member is; the roster where it does not", () => {
@@ -61,9 +61,9 @@ describe("Member directory", () => {
       [101, 4],
     ]) {
       assert.deepEqual(places(), expected);
-      for (const { id, address } of known.peers()) known.missed(id, address);
+      for (const { id, address } of known.peers()) known.reportUnreachable(id, address);
     }
-    known.missed(n2, { host: "127.0.0.1", port: 101 }); // by a connection that was begun before
+    known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 }); // by a connection that was begun before
     assert.deepEqual(places(), [2, 4]);
   });
 
@@ -71,8 +71,8 @@ describe("Member directory", () => {
     const names = Array.from({ length: 200 }, (_, at) => `n${at + 10}` as NodeId);
     const known = directory([member(n1, 1), ...names.map((id) => member(id, 1))]);
     const host = `${"long-name.".repeat(20)}example`;
-    for (const id of names) known.learned(id, [{ id, address: { host, port: 7 } }]);
-    const told = known.places();
+    for (const id of names) known.learnAddresses(id, [{ id, address: { host, port: 7 } }]);
+    const told = known.announcedAddresses();
     assert.ok(JSON.stringify(told).length < 7000);
     assert.deepEqual([told[0]?.id, told[1]?.id], [n1, names.at(-1)]);
     assert.ok(told.length > 20);
@@ -80,9 +80,9 @@ describe("Member directory", () => {
 
   test("without a catalog only those are found again that are where the configuration says", () => {
     const known = directory([member(n1, 1), member(n2, 2), member(n3, 102), member(n4, 4)]);
-    known.missed(n2, { host: "127.0.0.1", port: 101 });
+    known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 });
     assert.deepEqual(
-      [n2, n3, n4].map((id) => known.isAsConfigured(id)),
+      [n2, n3, n4].map((id) => known.isAtConfiguredAddress(id)),
       [false, true, false],
     );
   });

@@ -4,19 +4,19 @@ import { hasCode } from "../../node/base/errors.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
 import { foundingWrites } from "../../node/catalog/apply.ts";
 import { decodeMembers } from "../../node/catalog/member-codec.ts";
-import type { MemberFacts, MemberRecord } from "../../node/catalog/types.ts";
-import { MemberList, withoutEffect } from "../../node/consensus/member-list.ts";
+import type { MemberInfo, MemberRecord } from "../../node/catalog/types.ts";
+import { ignoredSettingsWarning, MemberList } from "../../node/consensus/member-list.ts";
 import { groupOf } from "./support/node-disk.ts";
 
 const founding = groupOf("n1", "n2");
-const [n1, n2] = founding.members as [MemberFacts, MemberFacts];
+const [n1, n2] = founding.members as [MemberInfo, MemberInfo];
 const members = decodeMembers(foundingWrites(founding).writes[0]?.value ?? new Uint8Array());
 const group = { clusterName: "test", members };
 
 describe("member roll", () => {
   test("a node knows its own life, and the members as last applied", () => {
     const roll = new MemberList(n1, group);
-    assert.equal(roll.life, 1);
+    assert.equal(roll.epoch, 1);
     const more = members.map((member): MemberRecord => ({ ...member, state: "leaving" }));
     assert.equal(roll.update(more), true);
     assert.deepEqual(roll.members, more);
@@ -29,14 +29,14 @@ describe("member roll", () => {
   });
 
   test("a role or a zone that was changed in the configuration is said to have no effect", () => {
-    assert.equal(withoutEffect(n1, members), undefined);
+    assert.equal(ignoredSettingsWarning(n1, members), undefined);
     const { role, zone } = n1;
     assert.match(
-      withoutEffect({ ...n1, zone: "cellar" }, members) ?? "",
+      ignoredSettingsWarning({ ...n1, zone: "cellar" }, members) ?? "",
       new RegExp(`^configured without effect: zone cellar, since the group has ${zone}; .*remove`),
     );
     assert.match(
-      withoutEffect({ ...n1, role: "storage", zone: "cellar" }, members) ?? "",
+      ignoredSettingsWarning({ ...n1, role: "storage", zone: "cellar" }, members) ?? "",
       new RegExp(`: role storage, since the group has ${role}, and zone cellar`),
     );
   });

@@ -3,8 +3,8 @@ import { describe, test } from "node:test";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
 import { foundingWrites, readMeta } from "../../node/catalog/apply.ts";
 import { readMembers } from "../../node/catalog/tables.ts";
-import type { Command, MemberFacts } from "../../node/catalog/types.ts";
-import { MembersByLog } from "../../node/consensus/members-by-log.ts";
+import type { Command, MemberInfo } from "../../node/catalog/types.ts";
+import { LogMembership } from "../../node/consensus/members-by-log.ts";
 import { encodeConfiguration } from "../../node/raft/configuration.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
@@ -24,7 +24,7 @@ function configured(index: number, voters: readonly NodeId[]): Entry {
   const data = encodeConfiguration({ voters, outgoing: [], learners: [], learnersNext: [] });
   return { ...commandEntry(index), kind: "configuration", data };
 }
-const add = (facts: MemberFacts): Command => ({ type: "add-member", member: facts });
+const add = (facts: MemberInfo): Command => ({ type: "add-member", member: facts });
 /** n3 is removed, and added again with entry 7; other entries in between. */
 const away: readonly Entry[] = [
   commandEntry(2, { type: "remove-member", node: n3, acceptLoss: false }),
@@ -35,12 +35,12 @@ const away: readonly Entry[] = [
 ];
 const back: readonly Entry[] = [commandEntry(7, add(reborn)), configured(8, [n1, n2, n3])];
 
-function foreseen(unapplied: readonly Entry[] = []): MembersByLog {
-  return new MembersByLog(founded, unapplied, () => false);
+function foreseen(unapplied: readonly Entry[] = []): LogMembership {
+  return new LogMembership(founded, unapplied, () => false);
 }
 /** The life of n3 by the log, over what the catalog says. */
-function life(roster: MembersByLog, applied = 1): string | undefined {
-  const { incarnation } = roster.over({ applied: logIndex(applied), members }).find(({ id }) => id === n3) ?? {};
+function life(roster: LogMembership, applied = 1): string | undefined {
+  const { incarnation } = roster.overlay({ applied: logIndex(applied), members }).find(({ id }) => id === n3) ?? {};
   return incarnation === reborn.incarnation ? "reborn" : incarnation && "former";
 }
 
@@ -49,15 +49,15 @@ describe("foreseen roster", () => {
     assert.equal(life(foreseen([...away, ...back])), "reborn");
     const roster = foreseen(away);
     assert.equal(life(roster), "former");
-    roster.logged(back);
+    roster.appended(back);
     assert.equal(life(roster), "reborn");
   });
 
   test("what is truncated from the log counts no more", () => {
     const roster = foreseen([...away, ...back]);
-    roster.logged([commandEntry(7)]);
+    roster.appended([commandEntry(7)]);
     assert.equal(life(roster), "former");
-    roster.logged(back);
+    roster.appended(back);
     assert.equal(life(roster), "reborn");
   });
 
@@ -77,10 +77,10 @@ describe("foreseen roster", () => {
     assert.equal(life(roster), "reborn");
     const now = { ...reborn, state: "member", away: false, life: logIndex(7), collectionFence: 0 as never } as const;
     roster.applied({ applied: logIndex(8), members: [...members.slice(0, 2), now], configuration });
-    assert.equal(roster.over(founded), members);
+    assert.equal(roster.overlay(founded), members);
   });
 
   test("an addition that the catalog will refuse adds no node", () => {
-    assert.equal(foreseen([commandEntry(2, add(reborn))]).over(founded), members);
+    assert.equal(foreseen([commandEntry(2, add(reborn))]).overlay(founded), members);
   });
 });

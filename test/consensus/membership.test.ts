@@ -165,11 +165,11 @@ describe("membership: nodes are removed", () => {
     const taker = alive.find(({ id }) => id === asked?.node);
     assert.ok(taker, "one that lives");
     const report = { type: "made", blobId, staged: staged(99) } as const;
-    const { life } = taker.replicated;
+    const { epoch } = taker.replicated;
     await taker.replicated.propose({
       type: "report-replicas",
       node: taker.id,
-      life,
+      life: epoch,
       position: nextPosition(),
       reports: [report],
     });
@@ -211,7 +211,7 @@ describe("membership: nodes are removed", () => {
     await group.until("another node is asked for it", () => taker() !== dead);
     assert.equal(files.holders("f"), [leaving.id, `${taker()}?`].sort().join(" "), "it stays until that has it");
     const { id, replicated } = group.node(taker() as NodeId);
-    const [blobId, life] = [files.record("f").blob.blobId, replicated.life];
+    const [blobId, life] = [files.record("f").blob.blobId, replicated.epoch];
     const report = { type: "made", blobId, staged: staged(99) } as const;
     await replicated.propose({ type: "report-replicas", node: id, life, position: nextPosition(), reports: [report] });
     await files.forgetDoomed(group, leaving.id);
@@ -265,7 +265,7 @@ describe("membership: an id comes back", () => {
     const reborn = await group.addNode(leader, id);
     await seated(group, leader, id, "voter");
     assert.notEqual(reborn.directory.identity?.incarnation, formerly);
-    assert.ok(reborn.replicated.life > 60);
+    assert.ok(reborn.replicated.epoch > 60);
     const third = group.nodes.find((node) => node.id !== id && node.id !== leader.id) as RunningNode;
     await group.stop(third.id);
     await register(reborn);
@@ -298,8 +298,8 @@ describe("membership: an id comes back", () => {
       configured: [],
       members: () => replicated.membersByLog(replicated.roster()),
     });
-    assert.equal(directory.admits(returning, formerly), false);
-    assert.equal(directory.admits(returning, reborn.directory.identity?.incarnation as Incarnation), true);
+    assert.equal(directory.isMember(returning, formerly), false);
+    assert.equal(directory.isMember(returning, reborn.directory.identity?.incarnation as Incarnation), true);
     group.mend(back);
     await group.caughtUp(leader.id);
     assert.equal(replicated.membersByLog(replicated.roster()), replicated.members());

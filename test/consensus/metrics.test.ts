@@ -17,7 +17,7 @@ const status: RaftStatus = {
   applied: logIndex(80),
   last: { index: logIndex(100), term: term(3) },
   configuration: { voters: [n1, n2, n3], outgoing: [], learners: [], learnersNext: [] },
-  lostPromises: false,
+  lostAcks: false,
   progress: new Map([
     [n2, { matchIndex: logIndex(95), state: "replicate" as const, isActive: true }],
     [n3, { matchIndex: logIndex(7), state: "snapshot" as const, isActive: true }],
@@ -51,7 +51,7 @@ test("Metrics: the leader tells what it knows of each follower, any other node o
   assert.equal(await valueOf(registry, 'deposito_raft_peer_state{peer="n3",state="snapshot"}'), 1);
   assert.equal(await valueOf(registry, 'deposito_raft_peer_state{peer="n3",state="probe"}'), 0);
   assert.equal(await valueOf(registry, "deposito_raft_is_leader"), 1);
-  now = { ...status, role: "follower", leader: n2, lostPromises: true, progress: new Map() };
+  now = { ...status, role: "follower", leader: n2, lostAcks: true, progress: new Map() };
   const text = await registry.metrics();
   assert.doesNotMatch(text, /^deposito_raft_peer_\w+\{/m);
   assert.match(text, /^deposito_raft_role\{role="follower"\} 1$/m);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { logIndex } from "../../node/base/ids.ts";
-import { ProposalRounds } from "../../node/consensus/proposal-rounds.ts";
+import { ProposalBatcher } from "../../node/consensus/proposal-rounds.ts";
 import { n1, n2, n3 } from "../raft/support.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
@@ -11,7 +11,7 @@ function build(options: { readonly refuses?: boolean } = {}) {
   const clock = new ManualClock();
   const appended: string[] = [];
   let last = 0;
-  const rounds = new ProposalRounds(clock, 1 << 20, (commands) => {
+  const rounds = new ProposalBatcher(clock, 1 << 20, (commands) => {
     appended.push(commands.map((command) => Buffer.from(command).toString("latin1", 0, 8)).join(" "));
     last += commands.length;
     return options.refuses === true ? undefined : logIndex(last);
@@ -55,7 +55,7 @@ test("Rounds: while commands come singly each waits for one turn, and once sever
     await turn();
     const isAppended = appended.length > before;
     await turns();
-    rounds.over();
+    rounds.finishBatch();
     return isAppended;
   };
   const steps = [["a"], ["b"], ["c", "d"], ["e"], ["f"]];
@@ -115,14 +115,14 @@ test("Rounds: a round that this node will not see committed, since another one l
   add("a");
   await turns();
   add("b");
-  rounds.over();
+  rounds.finishBatch();
   await turns();
   assert.deepEqual(appended, ["a", "b"]);
 });
 
 test("Rounds: each append names the proposers of its own commands, once each", async () => {
   const named: (readonly string[])[] = [];
-  const rounds = new ProposalRounds(new ManualClock(), 1 << 20, (_commands, proposers) => void named.push(proposers));
+  const rounds = new ProposalBatcher(new ManualClock(), 1 << 20, (_commands, proposers) => void named.push(proposers));
   for (const proposer of [n2, n1, n2]) rounds.add([Buffer.from("a")], proposer);
   await turns();
   rounds.add([Buffer.from("b")], n3);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import { logIndex, newClientId, newCommandId, type Sha256 } from "../../node/base/ids.ts";
 import { decodeProposal } from "../../node/catalog/codec.ts";
 import type { Command, Outcome } from "../../node/catalog/types.ts";
 import { Proposer } from "../../node/consensus/proposer.ts";
-import type { Order } from "../../node/consensus/types.ts";
+import type { ProposalRequest } from "../../node/consensus/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 const done: Outcome = { type: "done" };
@@ -16,7 +16,7 @@ function command(label = "a client"): Command {
   return { type: "register-client", clientId: newClientId(), secretHash: "0".repeat(64) as Sha256, label, at: 1 };
 }
 
-function propose(proposer: Proposer, order: Order): Promise<Outcome> {
+function propose(proposer: Proposer, order: ProposalRequest): Promise<Outcome> {
   return new Promise((resolve, reject) =>
     proposer.propose(order, (result) => (result instanceof Error ? reject(result) : resolve(result))),
   );
@@ -28,7 +28,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
   const state = { applied: logIndex(5), queuedBytes: 0 };
   const proposer = new Proposer({
     clock,
-    chance: systemChance,
+    random: systemRandom,
     timeoutMs: 5000,
     maxPendingBytes: options.maxPendingBytes ?? 1 << 20,
     applied: () => state.applied,
@@ -209,15 +209,15 @@ describe("proposer", () => {
 
   test("what is not waited for any more is not sent, nor sent again", async () => {
     const { clock, proposer, submitted } = build();
-    let hasLeft = true;
-    const never = propose(proposer, { ...command(), asker: { hasLeft: () => hasLeft } });
+    let isAborted = true;
+    const never = propose(proposer, { ...command(), requester: { isAborted: () => isAborted } });
     await assert.rejects(never, { code: "upload-aborted" });
     assert.deepEqual(submitted.flat(), []);
-    hasLeft = false;
-    const late = propose(proposer, { ...command(), asker: { hasLeft: () => hasLeft } });
+    isAborted = false;
+    const late = propose(proposer, { ...command(), requester: { isAborted: () => isAborted } });
     await turn();
     assert.equal(submitted.flat().length, 1);
-    hasLeft = true;
+    isAborted = true;
     clock.advance(1000);
     await assert.rejects(late, { code: "upload-aborted" });
     assert.deepEqual([submitted.flat().length, proposer.pending.count], [1, 0]);
@@ -226,7 +226,9 @@ describe("proposer", () => {
   test("a request that comes twice waits for one command", async () => {
     const { proposer, submitted } = build();
     const id = newCommandId();
-    const both = [{ id, hasLeft: () => true }, { id }].map((asker) => propose(proposer, { ...command(), asker }));
+    const both = [{ id, isAborted: () => true }, { id }].map((requester) =>
+      propose(proposer, { ...command(), requester }),
+    );
     await turn();
     assert.equal(submitted.flat().length, 1);
     proposer.applied(id, done);

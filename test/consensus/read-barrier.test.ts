@@ -15,7 +15,7 @@ function build() {
     timeoutMs: 1000,
     maxWaiting: 5,
     firstPosition: 70,
-    ask: (position) => asked.push(position),
+    requestReadIndex: (position) => asked.push(position),
     applied: () => state.applied,
   });
   return { clock, asked, reads, state };
@@ -48,10 +48,10 @@ describe("read barrier", () => {
     await turn();
     reads.confirmed([{ position: 70, readIndex: logIndex(5) }]);
     state.applied = 4 as LogIndex;
-    reads.appliedMoved();
+    reads.appliedAdvanced();
     assert.equal(await settled(barrier), false);
     state.applied = logIndex(5);
-    reads.appliedMoved();
+    reads.appliedAdvanced();
     await barrier;
   });
 
@@ -155,7 +155,7 @@ describe("read barrier", () => {
     await assert.rejects(barrier, (error) => hasCode(error, "no-quorum"));
     assert.equal(reads.waiting, 0);
     state.applied = logIndex(5);
-    reads.appliedMoved();
+    reads.appliedAdvanced();
   });
 
   test("when too many wait, the next is refused at once, until some are answered", async () => {

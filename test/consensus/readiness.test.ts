@@ -26,7 +26,7 @@ function readinessOf(
     hasMajority: () => true,
     isInstalling: () => false,
     refusal: () => undefined,
-    heard: (node) => ({
+    gossipOf: (node) => ({
       status: nodeStatus(node, known),
       lastSeenWallMs: 0,
       alive: node === n1 || known.isReached !== false,
@@ -39,7 +39,7 @@ function readinessOf(
       applied: at.index,
       last: at,
       configuration: { voters: [n1, n2], outgoing: [], learners: [], learnersNext: [] },
-      lostPromises: false,
+      lostAcks: false,
       progress: new Map(),
     }),
   });
@@ -50,7 +50,7 @@ test("Readiness: a node that has caught up and is then cut off is not ready afte
   const stop = new AbortController();
   const known: { leader: NodeId | undefined } = { leader: n2 };
   const readiness = readinessOf(known, clock, stop.signal);
-  await readiness.reach();
+  await readiness.start();
   clock.advance(60_000);
   assert.deepEqual(readiness.reasons, []);
   known.leader = undefined;
@@ -68,7 +68,7 @@ test("Readiness: a node that hears its leader, and cannot reach it, is not ready
   const stop = new AbortController();
   const known = { leader: n2, isReached: true };
   const readiness = readinessOf(known, clock, stop.signal);
-  await readiness.reach();
+  await readiness.start();
   known.isReached = false;
   clock.advance(3000);
   assert.deepEqual(readiness.reasons, [], "the stream may be dialed anew");
@@ -83,7 +83,7 @@ test("Readiness: a restored node is not ready before the catalog knows what is n
   const stop = new AbortController();
   const known = { leader: n2, isCompared: false };
   const readiness = readinessOf(known, new ManualClock(), stop.signal);
-  await readiness.reach();
+  await readiness.start();
   assert.deepEqual(readiness.reasons, ["the disk is being compared with the restored catalog"]);
   known.isCompared = true;
   assert.deepEqual(readiness.reasons, []);

@@ -17,7 +17,7 @@ test("Removal watch: a roster without this node says that it was removed, unless
     self: n1,
     clusterId,
     clusterName,
-    memberAt: logIndex(50),
+    lastMemberIndex: logIndex(50),
     addresses: () => [{ host: "h", port: 2 }],
     hello: async () => ({
       self: member("n2"),

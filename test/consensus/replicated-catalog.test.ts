@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { hasCode } from "../../node/base/errors.ts";
 import { type NodeId, newClientId, newIncarnation } from "../../node/base/ids.ts";
 import { readClient } from "../../node/catalog/tables.ts";
-import { type MemberFacts, type Outcome } from "../../node/catalog/types.ts";
+import { type MemberInfo, type Outcome } from "../../node/catalog/types.ts";
 import { ifMatch, remove } from "../catalog/fixture.ts";
 import { others, register, registerMany, rotate } from "./support/clients.ts";
 import { registerClient } from "./support/node-disk.ts";
@@ -26,7 +26,7 @@ describe("replicated catalog: three nodes", () => {
     for (const { replicated } of group.nodes) {
       await group.until("it is ready", () => replicated.readiness().ready);
       assert.deepEqual(replicated.readiness().reasons, []);
-      const lives = (members: readonly MemberFacts[]) => members.map(({ id, incarnation }) => [id, incarnation]);
+      const lives = (members: readonly MemberInfo[]) => members.map(({ id, incarnation }) => [id, incarnation]);
       assert.deepEqual(lives(replicated.roster().members), lives(group.founding.members));
       assert.equal(replicated.totals().files, 0);
     }
@@ -63,7 +63,7 @@ describe("replicated catalog: three nodes", () => {
   test("a node that was added and never came keeps no other from being ready", async (t) => {
     const group = await ReplicationGroup.start(t, 1);
     const { id, replicated } = await group.leader();
-    const absent = { ...group.founding.members[0], id: "n2" as NodeId, incarnation: newIncarnation() } as MemberFacts;
+    const absent = { ...group.founding.members[0], id: "n2" as NodeId, incarnation: newIncarnation() } as MemberInfo;
     assert.deepEqual(await replicated.propose({ type: "add-member", member: absent }), { type: "done" });
     await group.stop(id);
     const again = await group.startNode(id);
@@ -142,7 +142,7 @@ describe("replicated catalog: three nodes", () => {
   test("a leader that stops hands over at once, without waiting for an election timeout", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const old = await group.leader();
-    await old.replicated.handOver(10_000);
+    await old.replicated.handOverLeadership(10_000);
     assert.notEqual(old.replicated.raft().role, "leader");
     await group.stop(old.id);
     await register(await group.leader());
@@ -194,7 +194,7 @@ describe("replicated catalog: one node", () => {
     assert.ok(node);
     await registerMany(node, 50);
     await node.replicated.barrier();
-    await node.replicated.handOver(hourMs);
+    await node.replicated.handOverLeadership(hourMs);
     assert.equal(node.replicated.raft().role, "leader");
   });
 });

@@ -3,18 +3,18 @@ import { describe, test } from "node:test";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { logIndex, newIncarnation } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import type { Address, MemberFacts } from "../../node/catalog/types.ts";
-import { foundingOf } from "../../node/consensus/founding.ts";
+import type { Address, MemberInfo } from "../../node/catalog/types.ts";
+import { createFounding } from "../../node/consensus/founding.ts";
 import { RosterWatch } from "../../node/consensus/roster-watch.ts";
 import type { Hello, Roster } from "../../node/peers/calls/hello.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { member } from "./support/node-disk.ts";
 
-const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"].map(member) as [MemberFacts, MemberFacts, MemberFacts, MemberFacts];
-const { clusterId, clusterName } = foundingOf("test", [n1, n2, n3]);
+const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"].map(member) as [MemberInfo, MemberInfo, MemberInfo, MemberInfo];
+const { clusterId, clusterName } = createFounding("test", [n1, n2, n3]);
 const address = (port: number): Address => ({ host: "h", port });
 
-function roster(applied: number, members: readonly MemberFacts[]): Roster {
+function roster(applied: number, members: readonly MemberInfo[]): Roster {
   const standing = members.map((facts) => ({ ...facts, state: "member" as const, life: logIndex(1) }));
   return { clusterId, clusterName, applied: logIndex(applied), members: standing };
 }
@@ -29,8 +29,8 @@ class Away {
   readonly fatal: unknown[] = [];
   readonly watch = new RosterWatch({
     self: n1,
-    own: () => this.own,
-    byLog: ({ members }) => members,
+    localRoster: () => this.own,
+    membersByLog: ({ members }) => members,
     hasLeader: () => this.hasLeader,
     addresses: () => [address(2), address(3)],
     hello: async ({ port }) => {
@@ -87,7 +87,7 @@ describe("roster watch", () => {
   test("a roster that is no newer, or of another group, changes nothing", async () => {
     const away = new Away();
     away.answers.set(2, roster(50, [n4]));
-    away.answers.set(3, { ...roster(90, [n4]), clusterId: foundingOf("other", [n4]).clusterId });
+    away.answers.set(3, { ...roster(90, [n4]), clusterId: createFounding("other", [n4]).clusterId });
     away.watch.start();
     await away.second();
     assert.deepEqual(away.ids(), ["n1", "n2", "n3"]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { type Clock, systemClock } from "../../node/base/clock.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { type LogIndex, logIndex, type NodeId, newClientId, newIncarnation, term } from "../../node/base/ids.ts";
@@ -12,7 +12,7 @@ import { keyText, levelKey, membersKey } from "../../node/catalog/keys.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { encodeLevel } from "../../node/catalog/row-codec.ts";
 import { type Row, readClient } from "../../node/catalog/tables.ts";
-import type { MemberFacts } from "../../node/catalog/types.ts";
+import type { MemberInfo } from "../../node/catalog/types.ts";
 import { pullSnapshot, type SnapshotTransfer } from "../../node/consensus/snapshot-install.ts";
 import { SnapshotServer } from "../../node/consensus/snapshot-source.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../node/peers/types.ts";
@@ -39,7 +39,7 @@ async function pulling(
     readonly pull: (options?: {
       readonly atLeast?: () => LogIndex;
       readonly signal?: AbortSignal;
-      readonly self?: Pick<MemberFacts, "id" | "incarnation">;
+      readonly self?: Pick<MemberInfo, "id" | "incarnation">;
       readonly clock?: Clock;
     }) => ReturnType<typeof pullSnapshot>;
     readonly asked: string[];
@@ -52,7 +52,7 @@ async function pulling(
 ): Promise<void> {
   const folder = temporaryFolder(scope);
   const founding = groupOf("n1");
-  const [founder] = founding.members as [MemberFacts];
+  const [founder] = founding.members as [MemberInfo];
   await withDisk(join(folder, "source"), founding, (source) =>
     withDisk(join(folder, "receiver"), founding, async (receiver) => {
       const entries = Array.from({ length: clients }, (_, at) =>
@@ -65,7 +65,7 @@ async function pulling(
         store: () => source.catalog,
         term: () => term(7),
         clock: systemClock,
-        chance: systemChance,
+        random: systemRandom,
         limits,
         onChunk: () => undefined,
       });
@@ -78,7 +78,12 @@ async function pulling(
         receiver,
         source: source.catalog,
         catalogs: () => readdirSync(join(folder, "receiver")).filter((name) => name.startsWith("catalog")),
-        pull: ({ atLeast = () => logIndex(1), signal = new AbortController().signal, self = founder, clock } = {}) =>
+        pull: ({
+          atLeast: minIndex = () => logIndex(1),
+          signal = new AbortController().signal,
+          self = founder,
+          clock,
+        } = {}) =>
           pullSnapshot({
             self,
             peers: {
@@ -88,8 +93,8 @@ async function pulling(
               },
             },
             sources: () => [n2, n3],
-            begin: () => receiver.installCatalog(),
-            atLeast,
+            createInstaller: () => receiver.installCatalog(),
+            minIndex,
             clock: clock ?? systemClock,
             logger: silentLogger,
             signal,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { type NodeId, term } from "../../node/base/ids.ts";
 import { foundingWrites } from "../../node/catalog/apply.ts";
@@ -69,7 +69,7 @@ function serve(catalog: MemoryCatalog, limits = defaultChunkLimits) {
       store: () => catalog.store,
       term: () => term(7),
       clock,
-      chance: systemChance,
+      random: systemRandom,
       limits,
       onChunk,
     }),
@@ -204,7 +204,7 @@ test("Snapshots: a view that does not close stands in no other's way, and ends n
   catalog.refuseToClose = new DepositoError("storage-failed", "closed already");
   clock.advance(60_000);
   await new Promise(setImmediate); // where a rejection that was not taken would end the process
-  assert.deepEqual(server.needs, []);
+  assert.deepEqual(server.logDemands, []);
   assert.notEqual((await server.chunk(n2, cursorAfter(first))).session, first.session);
 });
 
@@ -234,14 +234,14 @@ test("Snapshots: closing the server closes every view", async () => {
 test("Snapshots: every chunk says what the view shows, and the node that pulls it will need the log after that", async () => {
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { clock, server, sent } = serve(catalog);
-  assert.deepEqual(server.needs, []);
+  assert.deepEqual(server.logDemands, []);
   const first = await server.chunk(n2, undefined);
   const second = await server.chunk(n2, cursorAfter(first));
   assert.deepEqual([first.applied, second.applied], [1, 1]);
   assert.deepEqual(sent, [first, second]);
-  assert.deepEqual(server.needs, [{ after: 1, isPresent: true }]);
+  assert.deepEqual(server.logDemands, [{ after: 1, isPresent: true }]);
   clock.advance(60_000);
-  assert.deepEqual(server.needs, []);
+  assert.deepEqual(server.logDemands, []);
 });
 
 test("Snapshots: a view without a meta row is closed and not served", async () => {
@@ -249,5 +249,5 @@ test("Snapshots: a view without a meta row is closed and not served", async () =
   catalog.rows.pop();
   const { server } = serve(catalog);
   await assert.rejects(server.chunk(n2, undefined), (error) => hasCode(error, "catalog-damaged"));
-  assert.deepEqual([catalog.open, server.needs], [0, []]);
+  assert.deepEqual([catalog.open, server.logDemands], [0, []]);
 });

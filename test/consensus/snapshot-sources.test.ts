@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
-import { snapshotSources } from "../../node/consensus/snapshot-sources.ts";
+import { rankSnapshotSources } from "../../node/consensus/snapshot-sources.ts";
 import { nodeStatus } from "../support/node-status.ts";
 
 const members = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 
 /** The order in which `self` asks, when the nodes have applied so much; below zero: they are down. */
 function order(self: string, leader: string | undefined, applied: Readonly<Record<string, number>>): string {
-  const sources = snapshotSources({
+  const sources = rankSnapshotSources({
     self: self as NodeId,
     leader: leader as NodeId | undefined,
     members,
-    atLeast: logIndex(100),
-    heard: (node) => {
+    minIndex: logIndex(100),
+    gossipOf: (node) => {
       const index = applied[node];
       if (index === undefined) return undefined;
       const at = logIndex(Math.abs(index));

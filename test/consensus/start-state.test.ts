@@ -61,7 +61,7 @@ describe("what a node starts from", () => {
       const state = await readStartState(catalog, log);
       assert.deepEqual([state.logBase, state.lastIndex, state.entries, state.applied], [at(1), 1, [], 1]);
       assert.deepEqual(state.configuration.voters, ["n1", "n2", "n3"]);
-      assert.equal(state.lostPromises, false);
+      assert.equal(state.lostAcks, false);
     });
   });
 
@@ -89,7 +89,7 @@ describe("what a node starts from", () => {
     await live(async ({ catalog, log }) => {
       const state = await readStartState(catalog, log);
       assert.deepEqual([state.applied, state.lastIndex, state.entries, state.logBase], [15, 15, [], at(15)]);
-      assert.equal(state.lostPromises, false);
+      assert.equal(state.lostAcks, false);
       await log.persist({ hardState: undefined, append: entries.filter(({ index }) => index === 16) });
     });
   });
@@ -174,13 +174,13 @@ describe("what a node starts from", () => {
     await live(async ({ catalog, log }) => {
       const state = await readStartState(catalog, log);
       assert.deepEqual([state.applied, state.lastIndex, state.entries, state.logBase], [9, 9, [], at(9)]);
-      assert.deepEqual([state.lostPromises, state.promised], [true, at(12)]);
+      assert.deepEqual([state.lostAcks, state.acknowledged], [true, at(12)]);
     });
   });
 
   const losses: readonly (readonly [string, (path: string, stores: OpenedStores) => Promise<void>])[] = [
     ["damaged", () => Promise.resolve()],
-    ["condemned", (_path, stores) => stores.condemnCatalog()],
+    ["condemned", (_path, stores) => stores.markCatalogDamaged()],
   ];
   for (const [how, lose] of losses)
     test(`a ${how} catalog is none, and one from a peer goes on with the log that is here`, async (t) => {
@@ -204,7 +204,7 @@ describe("what a node starts from", () => {
           );
           const catalog = await installer.complete();
           const state = await readStartState(catalog, stores.log);
-          assert.deepEqual([indexesOf(state.entries), state.applied, state.lostPromises], [[11, 12], 10, false]);
+          assert.deepEqual([indexesOf(state.entries), state.applied, state.lostAcks], [[11, 12], 10, false]);
         });
       } finally {
         await directory.close();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
-import { watchCatalog } from "../../node/consensus/watched-catalog.ts";
+import { withDamageGuard } from "../../node/consensus/watched-catalog.ts";
 import type { CatalogStore } from "../../node/storage/types.ts";
 
 const key = Buffer.of(1);
@@ -21,7 +21,7 @@ function failing(error: Error): CatalogStore {
 test("Watched catalog: damage is told by whichever read meets it, and thrown all the same", async () => {
   const damage = new DepositoError("catalog-damaged", "a wrong checksum");
   const told: unknown[] = [];
-  const catalog = watchCatalog(failing(damage), (error) => told.push(error));
+  const catalog = withDamageGuard(failing(damage), (error) => told.push(error));
   const snapshot = await catalog.snapshot();
   assert.throws(() => catalog.get(key), damage);
   await assert.rejects(catalog.range(bounds), damage);
@@ -35,7 +35,7 @@ test("Watched catalog: a disk that takes no more is told of, also where a frozen
   const full = new DepositoError("storage-failed", "no space left on device");
   const told: unknown[] = [];
   const refusing = { ...failing(full), snapshot: () => Promise.reject(full) };
-  const catalog = watchCatalog(refusing, (error) => told.push(error));
+  const catalog = withDamageGuard(refusing, (error) => told.push(error));
   await assert.rejects(catalog.range(bounds), full);
   await assert.rejects(catalog.snapshot(), full);
   assert.deepEqual(told, [full, full]);
@@ -44,7 +44,7 @@ test("Watched catalog: a disk that takes no more is told of, also where a frozen
 test("Watched catalog: any other failure is only thrown", async () => {
   const told: unknown[] = [];
   const closed = new DepositoError("no-quorum", "closed");
-  const catalog = watchCatalog(failing(closed), (error) => told.push(error));
+  const catalog = withDamageGuard(failing(closed), (error) => told.push(error));
   assert.throws(() => catalog.get(key), closed);
   await assert.rejects(catalog.range(bounds), closed);
   assert.deepEqual(told, []);
@@ -54,7 +54,7 @@ test("Watched catalog: what is read and written passes through", async () => {
   const rows = [{ key, value: Buffer.of(9) }];
   const written: unknown[] = [];
   const reader = { get: () => Buffer.of(9), range: async () => rows };
-  const catalog = watchCatalog(
+  const catalog = withDamageGuard(
     {
       ...reader,
       put: (writes) => void written.push(writes),

@@ -17,10 +17,10 @@ describe("replicated catalog: the whole group stops", () => {
     for (const { id } of gone) group.cut(id);
     const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
     const ends = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
-    const handedOver = leader.replicated.handOver(hourMs);
+    const handedOver = leader.replicated.handOverLeadership(hourMs);
     for (const { id } of gone) leader.replicated.peerRefused(id);
     await Promise.all([handedOver, ...ends]);
-    await leader.replicated.handOver(hourMs);
+    await leader.replicated.handOverLeadership(hourMs);
   });
 
   test("one that is gone does not matter, and one that came back counts again", async (t) => {
@@ -32,7 +32,7 @@ describe("replicated catalog: the whole group stops", () => {
     leader.replicated.peerConnected(one.id);
     leader.replicated.peerRefused(two.id);
     const clientId = await register(leader);
-    await leader.replicated.handOver(10_000);
+    await leader.replicated.handOverLeadership(10_000);
     assert.notEqual(leader.replicated.raft().role, "leader");
     await leader.replicated.barrier();
     assert.ok(readClient(leader.replicated.catalog, clientId), "it still answers");

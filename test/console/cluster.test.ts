@@ -7,8 +7,8 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
   t.mock.timers.enable({ apis: ["setInterval"] });
   const page = await Page.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
-  const { contact, followCluster } = await import("../../console/state/cluster.ts");
-  const { happenings } = await import("../../console/state/events.ts");
+  const { connection, followCluster } = await import("../../console/state/cluster.ts");
+  const { eventLog } = await import("../../console/state/events.ts");
   const show = (isShown: boolean) => {
     page.document.hidden = !isShown;
     page.document.dispatchEvent(new Event("visibilitychange"));
@@ -21,7 +21,7 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
   await until(() => page.streams.size === 1);
   tell("up");
   tell("down");
-  await until(() => happenings.value.length === 1);
+  await until(() => eventLog.value.length === 1);
 
   show(false);
   await until(() => page.streams.size === 0);
@@ -31,25 +31,25 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
   ] as const) {
     page.isCutOff = isCutOff;
     t.mock.timers.tick(30_000);
-    await until(() => contact.value === seen); // the title of the tab says so
+    await until(() => connection.value === seen); // the title of the tab says so
   }
   show(true);
   await until(() => page.streams.size === 1);
   tell("up");
-  await until(() => happenings.value.length === 2);
+  await until(() => eventLog.value.length === 2);
   assert.deepEqual(
-    happenings.value.map(({ event }) => event.type === "node" && event.state),
+    eventLog.value.map(({ event }) => event.type === "node" && event.state),
     ["up", "down"],
   );
 
   signOut();
   await until(() => page.streams.size === 0);
-  assert.deepEqual(happenings.value, []);
+  assert.deepEqual(eventLog.value, []);
 });
 
 test("Console: no more replicas are offered than a node accepts", async () => {
-  const { cluster, mostReplicas } = await import("../../console/state/cluster.ts");
+  const { cluster, maxReplicas } = await import("../../console/state/cluster.ts");
   const conditions = ["up", "down", "away", "draining", "leaving", "lost"];
   cluster.value = { nodes: conditions.map((condition) => ({ condition })) } as ClusterStatusJson;
-  assert.equal(mostReplicas.value, 3);
+  assert.equal(maxReplicas.value, 3);
 });

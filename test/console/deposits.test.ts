@@ -5,7 +5,7 @@ import { Page, until } from "./support/page.ts";
 test("Console: deposits", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const page = await Page.open();
-  const { signInClient, signOut, hasEnded } = await import("../../console/state/session.ts");
+  const { signInClient, signOut, hasExpired } = await import("../../console/state/session.ts");
   const { deposits, depositFiles, finished, retry, stop } = await import("../../console/state/deposits.ts");
   const { listing, readListing } = await import("../../console/state/listing.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type);
@@ -39,7 +39,7 @@ test("Console: deposits", async (t) => {
       depositFiles(["a", "b", "c", "d"].map((name) => given(name)));
       page.secret = "new";
       held.resolve();
-      await until(() => hasEnded.value);
+      await until(() => hasExpired.value);
       await signIn("bob");
       await until(() => stages().join() === "done,done,done,done");
       assert.ok(["a", "b", "c", "d"].every((name) => page.files.has(`bob ${name}`)));

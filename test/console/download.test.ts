@@ -10,7 +10,7 @@ test("Console: a download goes on, and says how it ended, when its file is not l
   // The browser keeps what it saves for some minutes.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { signInClient, signOut } = await import("../../console/state/session.ts");
-  const { download, downloads, forgetFailure } = await import("../../console/state/download.ts");
+  const { download, downloads, clearFailure } = await import("../../console/state/download.ts");
   const signIn = () => signInClient({ clientId: "ann", secret: page.secret });
   await signIn();
   page.store("ann", "photos/cat", "a cat");
@@ -23,7 +23,7 @@ test("Console: a download goes on, and says how it ended, when its file is not l
   await download("photos/dog");
   const failed = downloads.value.get("photos/dog");
   assert.ok(failed !== undefined && "error" in failed && failed.error instanceof Error);
-  forgetFailure("photos/dog");
+  clearFailure("photos/dog");
   assert.equal(downloads.value.size, 0);
 
   const held = Promise.withResolvers<void>();

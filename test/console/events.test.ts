@@ -5,7 +5,7 @@ import { Page, until } from "./support/page.ts";
 test("Console: thousands of files that change take one line, so that the node that died stays in sight", async () => {
   const page = await Page.open();
   const { signInClient } = await import("../../console/state/session.ts");
-  const { followEvents, happenings } = await import("../../console/state/events.ts");
+  const { followEvents, eventLog } = await import("../../console/state/events.ts");
   await signInClient({ clientId: "ann", secret: page.secret });
   const end = followEvents(() => undefined);
   await until(() => page.streams.size === 1);
@@ -15,12 +15,12 @@ test("Console: thousands of files that change take one line, so that the node th
   tell("node", { id: "n2", state: "up" });
   tell("node", { id: "n2", state: "down" });
   for (let at = 0; at < 1000; at += 1) tell("file", { name: `f${at % 500}`, version: at, present: 1, replicas: 2 });
-  await until(() => happenings.value[0]?.files?.size === 500);
+  await until(() => eventLog.value[0]?.files?.size === 500);
   tell("node", { id: "n2", state: "up" });
   tell("file", { name: "later", version: 1, present: 2, replicas: 2 });
-  await until(() => happenings.value.length === 4);
+  await until(() => eventLog.value.length === 4);
   assert.deepEqual(
-    happenings.value.map(({ event, files }) => (event.type === "node" ? event.state : files?.size)),
+    eventLog.value.map(({ event, files }) => (event.type === "node" ? event.state : files?.size)),
     [1, "up", 500, "down"],
   );
   end();

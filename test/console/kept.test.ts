@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keptDays } from "../../console/state/kept.ts";
+import { undoDays } from "../../console/state/kept.ts";
 
 test("Console: what is deleted can be had back for as long as the rules of all that is in it say", () => {
   const rules = [
@@ -10,12 +10,12 @@ test("Console: what is deleted can be had back for as long as the rules of all t
     { folder: "photos/", replicas: 3 },
   ];
   const daysOf = (...names: readonly string[]) =>
-    keptDays(
+    undoDays(
       names.map((name) => ({ name })),
       rules,
     );
   assert.deepEqual([daysOf("a"), daysOf("photos/a"), daysOf("logs/a"), daysOf("logs/old/a")], [7, 7, 1, 0]);
   assert.deepEqual([daysOf("photos/"), daysOf("logs/"), daysOf("a", "logs/a")], [7, 0, 1]);
-  assert.equal(keptDays([{ name: "a" }], []), 0);
-  assert.equal(keptDays([{ name: "a" }], undefined), undefined, "nobody knows");
+  assert.equal(undoDays([{ name: "a" }], []), 0);
+  assert.equal(undoDays([{ name: "a" }], undefined), undefined, "nobody knows");
 });

@@ -5,8 +5,8 @@ import { Page, until } from "./support/page.ts";
 test("Console: the list of a folder", async (t) => {
   const page = await Page.open();
   const { signInClient } = await import("../../console/state/session.ts");
-  const { listing, noteChange, order, readListing, rows, search } = await import("../../console/state/listing.ts");
-  const { sums } = await import("../../console/state/sums.ts");
+  const { listing, applyChange, sortOrder, readListing, rows, search } = await import("../../console/state/listing.ts");
+  const { folderUsage } = await import("../../console/state/sums.ts");
   const { route } = await import("../../console/state/route.ts");
   const { client } = await import("../../console/state/session.ts");
   const names = () => rows.value.map(({ name }) => name);
@@ -19,12 +19,12 @@ test("Console: the list of a folder", async (t) => {
 
   await t.test("is ordered by size or time, with folders first by all that is in them", async () => {
     await fill({ a: "333", b: "1", c: "22", "small/1": "1", "large/1": "1234", "large/2": "1234" });
-    await until(() => sums.value.has("large/"));
-    order.value = { by: "size", isReversed: true };
+    await until(() => folderUsage.value.has("large/"));
+    sortOrder.value = { by: "size", isReversed: true };
     assert.deepEqual(names(), ["large/", "small/", "a", "c", "b"]);
-    order.value = { by: "size", isReversed: false };
+    sortOrder.value = { by: "size", isReversed: false };
     assert.deepEqual(names(), ["small/", "large/", "b", "c", "a"]);
-    order.value = { by: "name", isReversed: false };
+    sortOrder.value = { by: "name", isReversed: false };
   });
 
   await t.test(
@@ -57,8 +57,8 @@ test("Console: the list of a folder", async (t) => {
     const reading = readListing();
     const record = await client.value?.stat("b");
     assert.ok(record !== undefined);
-    noteChange("a", undefined);
-    noteChange("new/b", { ...record, name: "new/b" });
+    applyChange("a", undefined);
+    applyChange("new/b", { ...record, name: "new/b" });
     await until(() => names().join() === "new/,b");
     held.resolve();
     await reading;

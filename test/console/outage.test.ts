@@ -45,7 +45,7 @@ test("Console: deposits outlast an outage", async (t) => {
     const stage = () => deposits.value[0]?.stage;
     const isTold = () => {
       const now = stage();
-      return now?.type === "sending" && now.trouble !== undefined && now.sentBytes > 0;
+      return now?.type === "sending" && now.retryError !== undefined && now.sentBytes > 0;
     };
     await until(isTold);
     let ticks = 0;

@@ -6,28 +6,29 @@ test("Console: something happens to several files at once", async (t) => {
   const page = await Page.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { readListing, rows } = await import("../../console/state/listing.ts");
-  const { choose, chooseUpTo, chosen, reach } = await import("../../console/state/choice.ts");
-  const { doWork, isWorking, stopWork, work } = await import("../../console/state/work.ts");
-  const names = () => chosen.value.map(({ name }) => name);
+  const { setSelection, selectRangeTo, selectedEntries, moveCursor } = await import("../../console/state/choice.ts");
+  const { runBatch, isBatchRunning, stopBatch, batchProgress } = await import("../../console/state/work.ts");
+  const names = () => selectedEntries.value.map(({ name }) => name);
   const left = () => [...page.files.keys()].map((key) => key.slice("ann ".length));
-  const remove = () => doWork(chosen.value, { type: "remove", isKept: false }, chosen.value.length);
+  const remove = () =>
+    runBatch(selectedEntries.value, { type: "remove", canUndo: false }, selectedEntries.value.length);
   /** Ten files in the list, all of them chosen. */
   const chooseTen = async () => {
     page.files.clear();
     for (let at = 0; at < 10; at += 1) page.store("ann", `f${at}`, `${at}`);
     await readListing();
-    choose(rows.value, true);
-    work.value = undefined;
+    setSelection(rows.value, true);
+    batchProgress.value = undefined;
   };
   await signInClient({ clientId: "ann", secret: page.secret });
 
   await t.test("chosen from the one that was reached last to another one, as with Shift, however often", async () => {
     await chooseTen();
     const file = (at: number) => rows.value[at] as (typeof rows.value)[number];
-    reach(file(4));
-    chooseUpTo(file(6));
+    moveCursor(file(4));
+    selectRangeTo(file(6));
     assert.deepEqual(names(), ["f4", "f5", "f6"]);
-    chooseUpTo(file(3));
+    selectRangeTo(file(3));
     assert.deepEqual(names(), ["f3", "f4"]);
   });
 
@@ -38,7 +39,13 @@ test("Console: something happens to several files at once", async (t) => {
       page.store("ann", "f3", "another");
       page.files.delete("ann f5");
       await remove();
-      assert.partialDeepStrictEqual(work.value, { all: 10, done: 9, refused: ["f3"], error: undefined, isOver: true });
+      assert.partialDeepStrictEqual(batchProgress.value, {
+        total: 10,
+        done: 9,
+        refused: ["f3"],
+        error: undefined,
+        isFinished: true,
+      });
       assert.deepEqual(left(), ["f3"]);
       await readListing();
       assert.deepEqual(names(), [], "nobody chose the new one");
@@ -49,7 +56,7 @@ test("Console: something happens to several files at once", async (t) => {
     page.files.clear();
     for (const name of ["a/1", "a/b/2", "ab", "c"]) page.store("ann", name, name);
     await readListing();
-    choose(rows.value.slice(0, 1), true);
+    setSelection(rows.value.slice(0, 1), true);
     await remove();
     assert.deepEqual(left(), ["ab", "c"]);
     await until(() => rows.value.length === 2);
@@ -61,27 +68,27 @@ test("Console: something happens to several files at once", async (t) => {
     page.refuses = (method) => method === "DELETE" && ++asked > 4;
     await remove();
     page.refuses = () => false;
-    assert.ok(work.value?.error instanceof Error);
-    assert.deepEqual([work.value.done, work.value.isOver], [4, true]);
+    assert.ok(batchProgress.value?.error instanceof Error);
+    assert.deepEqual([batchProgress.value.done, batchProgress.value.isFinished], [4, true]);
     await until(() => names().join() === left().join());
   });
 
   await t.test("it can be stopped, and stops when its client signs out: what is under way is still done", async () => {
-    for (const end of [stopWork, signOut]) {
+    for (const end of [stopBatch, signOut]) {
       page.files.clear();
       for (let at = 0; at < 5000; at += 1) page.store("ann", `f${at}`, "");
       await readListing();
-      choose(rows.value, true);
+      setSelection(rows.value, true);
       const held = Promise.withResolvers<void>();
       page.before = (method) => (method === "POST" ? held.promise : undefined);
       const removing = remove();
-      await until(() => isWorking.value);
+      await until(() => isBatchRunning.value);
       end();
       held.resolve();
       await removing;
       assert.ok(left().length >= 2000, `${left().length} are left`);
     }
-    await until(() => work.value === undefined);
+    await until(() => batchProgress.value === undefined);
     assert.deepEqual(names(), []);
   });
 });

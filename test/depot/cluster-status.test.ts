@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import { logIndex } from "../../node/base/ids.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
-import { showStatus } from "../../node/depot/status-metrics.ts";
+import { registerStatusMetrics } from "../../node/depot/status-metrics.ts";
 import { HttpClient } from "../s3/support/http-client.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { metricValue } from "../support/metric-value.ts";
@@ -15,7 +15,7 @@ test("Cluster status: members, who is up, and replicas wanted, present and missi
   cluster.takeDown(2);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
   cluster.node(0).replication.isCut = true;
-  const status = await cluster.node(0).depot.clusterStatus();
+  const status = await cluster.node(0).service.clusterStatus();
   assert.equal(status.cluster, "depot-tests");
   assert.deepEqual(
     status.nodes.map(({ member, state }) => [member.id, state]),
@@ -45,7 +45,7 @@ test("Cluster status: members, who is up, and replicas wanted, present and missi
 
 test("Cluster status: replicas on nodes that are away count apart, holders and conditions say so, and gauges show it", async () => {
   const cluster = await DepotCluster.start({ nodes: 4 });
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
   const [first, second, third] = record.holders.map(({ node }) => node) as [NodeId, NodeId, NodeId];
   const fourth = cluster.ids.find((id) => ![first, second, third].includes(id)) ?? assert.fail();
@@ -60,7 +60,7 @@ test("Cluster status: replicas on nodes that are away count apart, holders and c
     reports: [lost],
   });
   await replication.propose({ type: "drain-member", node: fourth, life, cancel: false });
-  const { placement: placed, state } = depot.standing(await cluster.record(0, "f"));
+  const { placement: placed, state } = service.health(await cluster.record(0, "f"));
   assert.equal(state, "at-risk");
   assert.deepEqual(
     placed.filter(({ node }) => node !== fourth).map(({ node, state }) => ({ node, state })),
@@ -70,13 +70,13 @@ test("Cluster status: replicas on nodes that are away count apart, holders and c
       { node: third, state: "damaged" },
     ],
   );
-  while (!(await depot.clusterStatus()).risk.isExact);
-  const status = await depot.clusterStatus();
+  while (!(await service.clusterStatus()).risk.isExact);
+  const status = await service.clusterStatus();
   assert.deepEqual(status.replicas, { wanted: 3, present: 1, missing: 1, damaged: 1, away: 1, unplaced: 0 });
   const conditionOf = (id: NodeId) => status.nodes.find(({ member }) => member.id === id)?.condition;
   assert.deepEqual([first, second, third, fourth].map(conditionOf), ["up", "away", "up", "draining"]);
   const metrics = createMetrics();
-  showStatus(metrics, () => status);
+  registerStatusMetrics(metrics, () => status);
   const text = await metrics.metrics();
   for (const line of [
     'deposito_cluster_replicas{state="away"} 1',
@@ -105,8 +105,8 @@ test("Cluster status: every door tells what the leader told of its followers, an
     },
   });
   cluster.freeBytes.set(behind, 0);
-  for (const { depot } of cluster.nodes) {
-    const { nodes } = await depot.clusterStatus();
+  for (const { service } of cluster.nodes) {
+    const { nodes } = await service.clusterStatus();
     const progressOf = (id: NodeId) => nodes.find(({ member }) => member.id === id)?.progress;
     assert.deepEqual(progressOf(behind), {
       matchIndex: logIndex(7),
@@ -117,8 +117,8 @@ test("Cluster status: every door tells what the leader told of its followers, an
     assert.deepEqual([progressOf(onPar)?.lagEntries, progressOf(leader)], [0, undefined]);
   }
   const metrics = createMetrics();
-  const status = await cluster.node(0).depot.clusterStatus();
-  showStatus(metrics, () => status);
+  const status = await cluster.node(0).service.clusterStatus();
+  registerStatusMetrics(metrics, () => status);
   const text = await metrics.metrics();
   assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${behind}"}`), 0);
   assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${onPar}"}`), 1);
@@ -127,8 +127,8 @@ test("Cluster status: every door tells what the leader told of its followers, an
 test("Cluster status: former versions count apart from files, in all, in each account and in the gauges", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
   const api = await HttpClient.open(cluster, 0);
-  const { depot, metrics } = cluster.node(0);
-  await depot.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  const { service, metrics } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
   for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "a", someBytes(sizeBytes));
   const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
   const read = async (path: string) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import type { DepositAnswer } from "../../node/depot/types.ts";
+import type { DepositResult } from "../../node/depot/types.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 
 const megabyte = 1024 * 1024;
@@ -13,13 +13,13 @@ afterEach(() => {
 });
 
 /** Deposits the bytes of `from` under another name, at the second node. */
-async function copy(from: string, name: string, replicas: number): Promise<DepositAnswer> {
-  const retrieval = await cluster.node(1).depot.retrieve(cluster.grant, parseFileName(from));
+async function copy(from: string, name: string, replicas: number): Promise<DepositResult> {
+  const retrieval = await cluster.node(1).service.retrieve(cluster.grant, parseFileName(from));
   const { record } = retrieval;
   cluster.calls.length = 0;
   return await cluster.deposit(1, name, Buffer.alloc(0), {
     replicas,
-    copies: record,
+    copySource: record,
     body: retrieval.read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal),
     declaredBytes: record.blob.sizeBytes,
     declaredSha256: record.blob.sha256,
@@ -39,7 +39,7 @@ for (const sizeBytes of [0, 1000, megabyte, 3 * megabyte])
     assert.notEqual(copied.record.blob.blobId, record.blob.blobId);
     const present = copied.record.holders.filter(({ state }) => state === "present");
     assert.deepEqual(new Set(present.map(({ node }) => node)), new Set(record.holders.map(({ node }) => node)));
-    await cluster.node(0).depot.remove(parseFileName(source), { ...noPreconditions, grant: cluster.grant });
+    await cluster.node(0).service.remove(parseFileName(source), { ...noPreconditions, grant: cluster.grant });
     for (const { node } of record.holders) await cluster.holder(node).discard([record.blob.blobId]);
     for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, name)).equals(bytes), `node ${at}`);
   });

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { newBlobId } from "../../node/base/ids.ts";
-import { passing } from "../../node/base/passing-bytes.ts";
+import { markTransient } from "../../node/base/passing-bytes.ts";
 import { CopyFanOut } from "../../node/depot/stream-copies.ts";
 import { encodeMessage } from "../../node/peers/exchange.ts";
 import { encodeFrame, frameTypes } from "../../node/peers/frames.ts";
-import type { SocketLine } from "../../node/peers/line.ts";
+import type { SocketConnection } from "../../node/peers/line.ts";
 import { answerInPlaceOf, pair } from "../peers/support/pair.ts";
 
 /** One frame, and more than the system keeps of what one side of a connection has sent and the other has not read. */
@@ -14,7 +14,7 @@ const longBytes = 15 * 1024 * 1024;
 
 test("Copies: what is on its way to a node that refuses in the middle is sent as it was", async () => {
   const { group, door, holder } = await pair();
-  const began = Promise.withResolvers<{ readonly line: SocketLine; readonly number: number }>();
+  const began = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
   const arrived = Promise.withResolvers<Buffer>();
   await answerInPlaceOf(
     group,
@@ -33,7 +33,7 @@ test("Copies: what is on its way to a node that refuses in the middle is sent as
   await fanOut.write([Buffer.alloc(1)]);
   const { line, number } = await began.promise;
   const bytes = randomBytes(longBytes);
-  const writing = fanOut.write([passing(Buffer.from(bytes))]);
+  const writing = fanOut.write([markTransient(Buffer.from(bytes))]);
   line.send(encodeMessage("refusal", number, { code: "not-enough-space", detail: "full" }), "urgent");
   await writing;
   assert.deepEqual(

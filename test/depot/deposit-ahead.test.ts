@@ -6,8 +6,8 @@ import type { NodeId, ReplicaCount } from "../../node/base/ids.ts";
 import { levelKey } from "../../node/catalog/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { encodeLevel } from "../../node/catalog/row-codec.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
-import type { DepositAnswer } from "../../node/depot/types.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
+import type { DepositResult } from "../../node/depot/types.ts";
 import { DepotCluster, minFreeBytes, noPreconditions, someBytes, type TestDeposit } from "../support/depot-cluster.ts";
 import { unreachable } from "../support/in-process-peers.ts";
 
@@ -23,8 +23,8 @@ const createOnly = { ...noPreconditions, ifNoneMatch: { type: "any" } } as const
 
 /** How a door asks for a client that it knows; `barriers` counts how often the read barrier was passed for it. */
 async function provenAt(at: number) {
-  const { depot } = cluster.node(at);
-  const ahead = await depot.authenticateAhead({ clientId: cluster.client, secret: cluster.secret });
+  const { service } = cluster.node(at);
+  const ahead = await service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
   const asked = {
     barriers: 0,
     grant: ahead.grant,
@@ -57,18 +57,18 @@ async function depositUnaware(
   name: string,
   bytes: Uint8Array,
   more: TestDeposit = {},
-): Promise<DepositAnswer & { readonly barriers: number }> {
+): Promise<DepositResult & { readonly barriers: number }> {
   const { answer, barriers } = await unaware(meanwhile, (asked) =>
     cluster.deposit(1, name, bytes, { ...asked, ...more }),
   );
   return { ...answer, barriers };
 }
 
-const statesOf = ({ record }: DepositAnswer) => record.holders.map(({ state }) => state);
+const statesOf = ({ record }: DepositResult) => record.holders.map(({ state }) => state);
 
 /** The key of a request, for each time that it comes. */
 function keyed(name: string, key: string) {
-  return new RequestCommands({ grant: cluster.grant, name: parseFileName(name), verb: "deposit", key });
+  return new RequestIdempotency({ grant: cluster.grant, name: parseFileName(name), operation: "deposit", key });
 }
 
 for (const how of ["without a key", "with a key"])
@@ -76,9 +76,9 @@ for (const how of ["without a key", "with a key"])
     const name = `plain ${how}`;
     for (const outcome of ["created", "replaced"]) {
       const bytes = someBytes(1000);
-      const commands = how === "with a key" ? keyed(name, randomUUID()) : undefined;
+      const idempotency = how === "with a key" ? keyed(name, randomUUID()) : undefined;
       const asked = await provenAt(1);
-      const answer = await cluster.deposit(1, name, bytes, { ...asked, commands, replicas: 3 });
+      const answer = await cluster.deposit(1, name, bytes, { ...asked, idempotency, replicas: 3 });
       assert.deepEqual([answer.outcome, asked.barriers], [outcome, 0]);
       assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
       for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, name)).equals(bytes));
@@ -88,9 +88,9 @@ for (const how of ["without a key", "with a key"])
 test("Ahead: an edit and a removal need no read barrier", async () => {
   await cluster.deposit(0, "changed", someBytes(10));
   const [name, asked] = [parseFileName("changed"), await provenAt(1)];
-  const edit = { name, terms: { replicas: 3 }, preconditions: noPreconditions };
-  assert.equal((await cluster.node(1).depot.edit({ ...edit, ...asked })).replicas, 3);
-  await cluster.node(1).depot.remove(name, { ...noPreconditions, ...asked });
+  const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
+  assert.equal((await cluster.node(1).service.edit({ ...edit, ...asked })).replicas, 3);
+  await cluster.node(1).service.remove(name, { ...noPreconditions, ...asked });
   await assert.rejects(cluster.record(0, "changed"), { code: "file-not-found" });
   assert.equal(asked.barriers, 0);
 });
@@ -98,11 +98,11 @@ test("Ahead: an edit and a removal need no read barrier", async () => {
 test("Ahead: a repetition at a node that has not heard of the request counts once", async () => {
   const [name, key, bytes] = ["again", randomUUID(), someBytes(10)];
   const blobsBefore = await cluster.blobCount();
-  let first: DepositAnswer | undefined;
+  let first: DepositResult | undefined;
   const deposit = async () => {
-    first = await cluster.deposit(0, name, bytes, { commands: keyed(name, key) });
+    first = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key) });
   };
-  const again = await depositUnaware(deposit, name, bytes, { commands: keyed(name, key) });
+  const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key) });
   assert.deepEqual([again.outcome, again.record], [first?.outcome, first?.record]);
   assert.equal(await cluster.blobCount(), blobsBefore + 2, "its own copies are gone");
 });
@@ -111,8 +111,8 @@ test("Ahead: the repetition of a large deposit is answered as the first time, wi
   for (const preconditions of [createOnly, noPreconditions]) {
     const [name, key, bytes] = [randomUUID(), randomUUID(), someBytes(100_000)];
     const blobsBefore = await cluster.blobCount();
-    const deposit = () => cluster.deposit(0, name, bytes, { commands: keyed(name, key), preconditions });
-    const again = await depositUnaware(deposit, name, bytes, { commands: keyed(name, key), preconditions });
+    const deposit = () => cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), preconditions });
+    const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key), preconditions });
     assert.deepEqual([again.outcome, await cluster.blobCount()], ["created", blobsBefore + 2]);
   }
 });
@@ -121,11 +121,11 @@ test("Ahead: a repetition at a node that has not heard of the request brings bac
   const [name, key, bytes] = ["only holder", randomUUID(), someBytes(10)];
   t.after(() => cluster.bringBack(0));
   const depositAndEnd = async () => {
-    const { record } = await cluster.deposit(0, name, bytes, { commands: keyed(name, key), replicas: 1 });
+    const { record } = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
     assert.equal(record.holders[0]?.node, cluster.ids[0]);
     cluster.takeDown(0);
   };
-  const again = await depositUnaware(depositAndEnd, name, bytes, { commands: keyed(name, key), replicas: 1 });
+  const again = await depositUnaware(depositAndEnd, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
   assert.equal(again.outcome, "created");
   assert.ok((await cluster.retrieve(2, name)).equals(bytes));
 });
@@ -134,12 +134,12 @@ test("Ahead: a repetition at a node that has not heard of a refusal for a passin
   const [name, key, bytes] = [parseFileName("passing"), randomUUID(), someBytes(10)];
   await cluster.deposit(0, name, bytes);
   const refuse = async () => {
-    const asker = { id: keyed(name, key).next() };
+    const requester = { id: keyed(name, key).next() };
     const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
-    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, asker } as const;
+    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, requester } as const;
     assert.equal((await cluster.node(0).replication.propose(order)).type, "refused");
   };
-  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { commands: keyed(name, key) });
+  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "replaced");
 });
 
@@ -148,17 +148,17 @@ test("Ahead: so is one whose node hears of that refusal while the bytes are on t
   const refuse = async () => {
     const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
     const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions } as const;
-    await cluster.node(0).replication.propose({ ...order, asker: { id: keyed(name, key).next() } });
+    await cluster.node(0).replication.propose({ ...order, requester: { id: keyed(name, key).next() } });
     cluster.onCall = () => cluster.node(1).replication.catchUp();
   };
-  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { commands: keyed(name, key) });
+  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "created");
 });
 
 test("Ahead: what this node would refuse is looked at again behind the barrier", async () => {
   await cluster.deposit(0, "free again", someBytes(10));
   const remove = () =>
-    cluster.node(0).depot.remove(parseFileName("free again"), { ...noPreconditions, grant: cluster.grant });
+    cluster.node(0).service.remove(parseFileName("free again"), { ...noPreconditions, grant: cluster.grant });
   const { outcome, barriers } = await depositUnaware(remove, "free again", someBytes(11), {
     preconditions: createOnly,
   });
@@ -166,8 +166,8 @@ test("Ahead: what this node would refuse is looked at again behind the barrier",
   const { answer } = await unaware(
     () => cluster.deposit(0, "new there", someBytes(10)),
     (asked) => {
-      const edit = { grant: cluster.grant, name: parseFileName("new there"), terms: { replicas: 3 } };
-      return cluster.node(1).depot.edit({ ...edit, preconditions: noPreconditions, ...asked });
+      const edit = { grant: cluster.grant, name: parseFileName("new there"), metadata: { replicas: 3 } };
+      return cluster.node(1).service.edit({ ...edit, preconditions: noPreconditions, ...asked });
     },
   );
   assert.equal(answer.replicas, 3);
@@ -203,9 +203,11 @@ test("Ahead: a type that was chosen stays, and goes with its file, also where th
   const edited = { grant: cluster.grant, name: parseFileName("typed") };
   await cluster.deposit(0, "typed", text);
   const choose = () =>
-    cluster.node(0).depot.edit({ ...edited, terms: { contentType: "text/markdown" }, preconditions: noPreconditions });
+    cluster
+      .node(0)
+      .service.edit({ ...edited, metadata: { contentType: "text/markdown" }, preconditions: noPreconditions });
   assert.equal((await depositUnaware(choose, "typed", someBytes(10))).record.contentType, "text/markdown");
-  const remove = () => cluster.node(0).depot.remove(edited.name, { ...noPreconditions, grant: cluster.grant });
+  const remove = () => cluster.node(0).service.remove(edited.name, { ...noPreconditions, grant: cluster.grant });
   const { record } = await depositUnaware(remove, "typed", text);
   assert.equal(record.contentType, "text/plain; charset=utf-8");
 });
@@ -231,10 +233,10 @@ test("Ahead: a request whose node fell silent after its wrong guess was refused 
     throw new DepositoError("upload-aborted", "the node is gone");
   };
   const standing = () => cluster.deposit(0, name, someBytes(10));
-  const lost = depositUnaware(standing, name, bytes, { commands: keyed(name, key) });
+  const lost = depositUnaware(standing, name, bytes, { idempotency: keyed(name, key) });
   await assert.rejects(lost, { code: "upload-aborted" });
   replication.interfere = (_, order) => order();
-  const again = await cluster.deposit(2, name, bytes, { commands: keyed(name, key) });
+  const again = await cluster.deposit(2, name, bytes, { idempotency: keyed(name, key) });
   assert.equal(again.outcome, "replaced");
 });
 
@@ -245,10 +247,10 @@ test("Ahead: so is one whose other attempt has that guess refused only after thi
   t.after(() => (replication.interfere = (_, order) => order()));
   replication.interfere = async (command) => {
     replication.interfere = (_, order) => order();
-    const guess = { ...command, preconditions: createOnly, asker: { id: keyed(name, key).next() } };
+    const guess = { ...command, preconditions: createOnly, requester: { id: keyed(name, key).next() } };
     return await cluster.node(0).replication.propose(guess);
   };
-  const again = await cluster.deposit(1, name, bytes, { ...(await provenAt(1)), commands: keyed(name, key) });
+  const again = await cluster.deposit(1, name, bytes, { ...(await provenAt(1)), idempotency: keyed(name, key) });
   assert.equal(again.outcome, "replaced");
 });
 
@@ -258,7 +260,7 @@ test("Ahead: while nodes of an older release may answer a repetition, nothing is
   t.after(() => catalog.write([{ key: levelKey, value: newer }]));
   catalog.write([{ key: levelKey, value: encodeLevel(2) }]);
   const before = proposed.length;
-  const more = { commands: keyed("mixed", randomUUID()) };
+  const more = { idempotency: keyed("mixed", randomUUID()) };
   const standing = () => cluster.deposit(0, "mixed", someBytes(10));
   const { outcome, barriers } = await depositUnaware(standing, "mixed", someBytes(11), more);
   assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
@@ -275,11 +277,11 @@ test("Ahead: too few copies for a count that stands there no more refuse nothing
 
 test("Ahead: a secret that was replaced unheard deposits nothing, and the door learns why", async () => {
   const blobsBefore = await cluster.blobCount();
-  const { client, secret } = await cluster.node(0).depot.registerClient(undefined);
-  const { depot, replication } = cluster.node(1);
-  const { grant, confirm } = await depot.authenticateAhead({ clientId: client.clientId, secret });
+  const { client, secret } = await cluster.node(0).service.registerClient(undefined);
+  const { service, replication } = cluster.node(1);
+  const { grant, confirm } = await service.authenticateOptimistically({ clientId: client.clientId, secret });
   replication.isCut = true;
-  await cluster.node(0).depot.giveSecret(client.clientId);
+  await cluster.node(0).service.resetSecret(client.clientId);
   let confirmed = 0;
   const counted = () => {
     confirmed += 1;
@@ -294,7 +296,7 @@ test("Ahead: a secret that was replaced unheard deposits nothing, and the door l
 
 test("Ahead: a large body is not asked for before the barrier is passed", async () => {
   const confirm = () => Promise.reject(new DepositoError("no-quorum", "no node answers"));
-  const asked = { ...(await provenAt(0)), confirm, wantBody: () => assert.fail("the body was asked for") };
+  const asked = { ...(await provenAt(0)), confirm, requestBody: () => assert.fail("the body was asked for") };
   await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), asked), { code: "no-quorum" });
 });
 

@@ -47,7 +47,7 @@ test("Batches: a deposit that is refused, too large for the log or abandoned fai
   const results = await resultsOf([
     deposit("one", { preconditions: onlyNew }),
     deposit("one", { preconditions: onlyNew }),
-    deposit("abandoned", { hasLeft: () => true }),
+    deposit("abandoned", { isAborted: () => true }),
     deposit("unencodable", { preconditions: longTag }),
     deposit("other"),
   ]);
@@ -74,7 +74,7 @@ test("Batches: where a holder fails, each deposit that lacks copies gets them on
 
 test("Batches: clients do not share one", async (t) => {
   const { cluster, stores } = await start(t, 1);
-  const { client } = await cluster.node(0).depot.registerClient("other");
+  const { client } = await cluster.node(0).service.registerClient("other");
   const grants = [cluster.grant, grantTo(client), cluster.grant, grantTo(client)];
   await Promise.all(grants.map((grant, at) => cluster.deposit(0, `f${at}`, someBytes(10), { grant, replicas: 1 })));
   assert.equal(stores.length, 2);

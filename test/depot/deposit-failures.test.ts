@@ -197,8 +197,8 @@ test("Deposit: 3 replicas on two live nodes of three are deposited, and the sile
     [three.ids[2]],
   );
   three.takeDown(1);
-  const wantBody = () => assert.fail("the body was asked for");
-  await assert.rejects(three.deposit(0, "one-of-three", someBytes(100), { replicas: 3, wantBody }), {
+  const requestBody = () => assert.fail("the body was asked for");
+  await assert.rejects(three.deposit(0, "one-of-three", someBytes(100), { replicas: 3, requestBody }), {
     code: "not-enough-nodes",
   });
   await three.deposit(0, "one-replica", someBytes(100), { replicas: 1 });
@@ -210,8 +210,8 @@ test("Deposit: full nodes take no new bytes, and too few others are answered not
   const { record } = await cluster.deposit(0, "roomy", someBytes(1000), { replicas: 3 });
   assert.deepEqual(record.holders.map(({ node }) => node).sort(), [n3, n4, n5]);
   for (const node of [n3, n4]) cluster.freeBytes.set(node, 0);
-  const wantBody = () => assert.fail("the body was asked for");
-  await assert.rejects(cluster.deposit(0, "no-room", someBytes(1000), { replicas: 3, wantBody }), {
+  const requestBody = () => assert.fail("the body was asked for");
+  await assert.rejects(cluster.deposit(0, "no-room", someBytes(1000), { replicas: 3, requestBody }), {
     code: "not-enough-space",
   });
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { passing } from "../../node/base/passing-bytes.ts";
+import { markTransient } from "../../node/base/passing-bytes.ts";
 import { chunksOf, DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 import { unreachable } from "../support/in-process-peers.ts";
@@ -86,9 +86,9 @@ test("Deposit: identical bytes are answered before a waiting client sends them",
     const { outcome } = await cluster.deposit(2, "expected", bytes, {
       declaredBytes,
       declaredSha256: sha256Of(bytes),
-      bodyAwaited: true,
+      expectsContinue: true,
       body: unreadable(),
-      wantBody: () => assert.fail("the body was asked for"),
+      requestBody: () => assert.fail("the body was asked for"),
     });
     assert.equal(outcome, "unchanged");
   }
@@ -99,8 +99,8 @@ test("Deposit: a waiting client is asked exactly once for bytes that do not stan
   let asked = 0;
   const { outcome } = await cluster.deposit(2, "asked", bytes, {
     declaredSha256: sha256Of(bytes),
-    bodyAwaited: true,
-    wantBody: () => {
+    expectsContinue: true,
+    requestBody: () => {
       asked += 1;
     },
   });
@@ -130,8 +130,8 @@ test("Deposit: a wrong digest or size keeps nothing, small or large", async () =
 });
 
 test("Deposit: a body above the limit is refused before it is asked for where its size is declared", async () => {
-  const wantBody = () => assert.fail("the body was asked for");
-  await assert.rejects(cluster.deposit(0, "huge", someBytes(1), { declaredBytes: 10_000_001, wantBody }), {
+  const requestBody = () => assert.fail("the body was asked for");
+  await assert.rejects(cluster.deposit(0, "huge", someBytes(1), { declaredBytes: 10_000_001, requestBody }), {
     code: "file-too-large",
   });
 });
@@ -153,9 +153,9 @@ test("Deposit: a chunked body is refused at the byte that passes the limit, and 
 });
 
 test("Deposit: replicas out of 1 to the number of nodes are refused with the range, and no body is asked for", async () => {
-  const wantBody = () => assert.fail("the body was asked for");
+  const requestBody = () => assert.fail("the body was asked for");
   for (const replicas of [0, -1, 1.5, 4, 1e9, Number.NaN]) {
-    await assert.rejects(cluster.deposit(0, "counted", someBytes(1), { replicas, wantBody }), {
+    await assert.rejects(cluster.deposit(0, "counted", someBytes(1), { replicas, requestBody }), {
       code: "replicas-out-of-range",
       message: /1 to 3/,
     });
@@ -164,12 +164,12 @@ test("Deposit: replicas out of 1 to the number of nodes are refused with the ran
 
 test("Deposit: preconditions that do not hold are refused before the body is asked for", async () => {
   const { record } = await cluster.deposit(0, "guarded", someBytes(10));
-  const wantBody = () => assert.fail("the body was asked for");
+  const requestBody = () => assert.fail("the body was asked for");
   const ifNoneMatch = { type: "any" } as const;
   const ifMatch = { type: "tags", tags: ['"other"'] } as const;
   const guarded = (preconditions: object) => {
     const both = { ifMatch: undefined, ifNoneMatch: undefined, ...preconditions };
-    return cluster.deposit(0, "guarded", someBytes(10), { preconditions: both, wantBody });
+    return cluster.deposit(0, "guarded", someBytes(10), { preconditions: both, requestBody });
   };
   await assert.rejects(guarded({ ifNoneMatch }), { code: "precondition-failed" });
   await assert.rejects(guarded({ ifMatch }), { code: "precondition-failed" });
@@ -227,15 +227,17 @@ test("Deposit: a client that goes away in mid-upload leaves nothing", async () =
 });
 
 test("Deposit: what its client gave up before it is ordered is not deposited, and nothing is kept", async () => {
-  const hasLeft = () => true;
+  const isAborted = () => true;
   const same = someBytes(10);
   await cluster.deposit(0, "given-up", same, { replicas: 1 });
   const blobsBefore = await cluster.blobCount();
-  const { grant } = await cluster.node(0).depot.authenticateAhead({ clientId: cluster.client, secret: cluster.secret });
+  const { grant } = await cluster
+    .node(0)
+    .service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
   const ahead = { grant, confirm: async () => undefined };
   for (const bytes of [someBytes(1000), someBytes(200_000), same])
     for (const asked of [{}, ahead])
-      await assert.rejects(cluster.deposit(0, "given-up", bytes, { replicas: 2, hasLeft, ...asked }), {
+      await assert.rejects(cluster.deposit(0, "given-up", bytes, { replicas: 2, isAborted, ...asked }), {
         code: "upload-aborted",
       });
   assert.equal(await cluster.blobCount(), blobsBefore);
@@ -257,7 +259,7 @@ async function leftOfChunks(name: string): Promise<readonly number[]> {
   const chunks = Array.from({ length: 4 }, (_, at) => {
     const chunk = Buffer.allocUnsafeSlow(100_000);
     chunk.set(bytes.subarray(at * 100_000, (at + 1) * 100_000));
-    return passing(chunk);
+    return markTransient(chunk);
   });
   const body = (async function* () {
     yield* chunks;

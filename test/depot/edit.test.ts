@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type FileTerms, termsOf } from "../../node/catalog/file-terms.ts";
+import { type FileMetadata, pickMetadata } from "../../node/catalog/file-terms.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 
 const cluster = await DepotCluster.start({ nodes: 4 });
 
-function edit(name: string, terms: FileTerms, door = 1) {
-  return cluster.node(door).depot.edit({
+function edit(name: string, terms: FileMetadata, door = 1) {
+  return cluster.node(door).service.edit({
     grant: cluster.grant,
     name: parseFileName(name),
-    terms: termsOf(terms),
+    metadata: pickMetadata(terms),
     preconditions: noPreconditions,
   });
 }

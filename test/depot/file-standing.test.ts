@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, newBlobId, parseBlobId, staged } from "../../node/base/ids.ts";
 import type { Holder } from "../../node/catalog/types.ts";
-import { standingOf } from "../../node/depot/file-standing.ts";
+import { healthOf } from "../../node/depot/file-standing.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
 
 test("Placement: a holder was verified as far back as its own scrub tells, and a missing one never", async () => {
   const cluster = await DepotCluster.start({ nodes: 3 });
-  const { replication, depot } = cluster.node(0);
-  assert.equal(replication.life, logIndex(1));
-  const status = (await depot.clusterStatus()).nodes[1]?.status ?? assert.fail();
+  const { replication, service } = cluster.node(0);
+  assert.equal(replication.epoch, logIndex(1));
+  const status = (await service.clusterStatus()).nodes[1]?.status ?? assert.fail();
   const low = parseBlobId("00000000-0000-4000-8000-000000000000") ?? assert.fail();
   const scrub = { roundStartedAt: 2000, cursor: low, previousRoundStartedAt: 1000 };
   const of = () => ({ status: { ...status, scrub }, lastSeenWallMs: 0, alive: true });
@@ -22,7 +22,7 @@ test("Placement: a holder was verified as far back as its own scrub tells, and a
   const missing: Holder = { node: "n3" as NodeId, state: "missing", lane: "repair", damaged: false };
   const verified = (blobId: typeof low, createdAt = 0) => {
     const blob = { blobId, sizeBytes: 1, sha256: "0".repeat(64) as never };
-    const { placement } = standingOf(
+    const { placement } = healthOf(
       { replication, gossip: { of, isSilent: () => false } },
       { holders: [present("n2"), missing], blob, createdAt, replicas: 2 as never },
     );

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { version } from "../../node/base/ids.ts";
-import { Turns } from "../../node/base/turns.ts";
+import { TickLimiter } from "../../node/base/turns.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import type { VersionsRequest } from "../../node/depot/history/list.ts";
-import type { FolderRevert } from "../../node/depot/history/revert-folder.ts";
+import type { RevertFolderRequest } from "../../node/depot/history/revert-folder.ts";
 import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../node/depot/history/s3-find.ts";
 import type { VersionId } from "../../node/depot/history/version-id.ts";
-import { ManyCommands } from "../../node/depot/many/many-commands.ts";
+import { BatchIdempotency } from "../../node/depot/many/many-commands.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 
 /** A cluster that keeps an undo history, and in which each change takes a second. */
 async function start(t: TestContext, level?: number) {
   const cluster = await DepotCluster.start({ nodes: 2, ...(level && { level }) }, t);
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const { grant, clock } = cluster;
-  await depot.rules.set(grant, "", { keepFormerMs: 1e9 });
+  await service.rules.set(grant, "", { keepFormerMs: 1e9 });
   const later = async <T>(act: () => Promise<T>) => {
     clock.advance(1000);
     return await act();
@@ -24,33 +24,38 @@ async function start(t: TestContext, level?: number) {
   const asked = (name: string) => ({ grant, name: parseFileName(name), preconditions: noPreconditions });
   return {
     cluster,
-    depot,
+    service,
     grant,
     now: () => clock.wallMs(),
     put: (name: string, text = name) =>
       later(() => cluster.deposit(0, name, Buffer.from(text), { isNewVersion: true })),
     move: (from: string, to: string) =>
-      later(() => depot.edit({ ...asked(from), terms: {}, newName: parseFileName(to) })),
-    remove: (name: string) => later(() => depot.remove(parseFileName(name), { grant, ...noPreconditions })),
-    revert: (folder: string, to: number, more: Partial<FolderRevert> = {}) =>
-      later(() => depot.versions.revertFolder({ grant, folder, to, after: undefined, isDryRun: false, ...more })),
+      later(() => service.edit({ ...asked(from), metadata: {}, newName: parseFileName(to) })),
+    remove: (name: string) => later(() => service.remove(parseFileName(name), { grant, ...noPreconditions })),
+    revert: (folder: string, to: number, more: Partial<RevertFolderRequest> = {}) =>
+      later(() => service.versions.revertFolder({ grant, folder, to, after: undefined, isDryRun: false, ...more })),
     list: (of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}) =>
-      depot.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100, ...more }),
+      service.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100, ...more }),
     async files(prefix = ""): Promise<Record<string, string>> {
-      const { records } = await depot.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 100 });
+      const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 100 });
       const read = records.map(async ({ name }) => [name, String(await cluster.retrieve(1, name))]);
       return Object.fromEntries(await Promise.all(read));
     },
     s3Entries: (name: string) =>
       Array.fromAsync(
         s3EntriesOf(
-          { catalog: replication.catalog, turns: new Turns(clock) },
+          { catalog: replication.catalog, ticks: new TickLimiter(clock) },
           { clientId: grant.clientId, name: parseFileName(name) },
         ),
       ),
     async keyFor(folder: string): Promise<Grant> {
-      const { key, secret } = await depot.addKey(grant, { label: undefined, can: "write", folder, endsAt: undefined });
-      return await depot.authenticate({ clientId: key.keyId, secret });
+      const { key, secret } = await service.addKey(grant, {
+        label: undefined,
+        can: "write",
+        folder,
+        endsAt: undefined,
+      });
+      return await service.authenticate({ clientId: key.keyId, secret });
     },
   };
 }
@@ -93,23 +98,23 @@ test("Revert: files that moved out are copied back, those that moved in are dele
 });
 
 test("Revert: a key for a folder gets back nothing that was moved out of its reach, and is told the name", async (t) => {
-  const { put, move, revert, files, now, keyFor, depot } = await start(t);
+  const { put, move, revert, files, now, keyFor, service } = await start(t);
   const { record } = await put("d/wages");
   const to = now();
   await move("d/wages", "private/wages");
   const grant = await keyFor("d/");
   assert.deepEqual((await revert("d/", to, { grant })).lost, ["d/wages"]);
-  await assert.rejects(depot.versions.retrieve(grant, record), { code: "file-not-found" });
+  await assert.rejects(service.versions.retrieve(grant, record), { code: "file-not-found" });
   assert.deepEqual(await files("d/"), {});
 });
 
 test("Revert: it names what is not kept, and says from when on the history is complete", async (t) => {
-  const { put, revert, now, depot, grant } = await start(t);
-  await depot.rules.set(grant, "d/short/", { keepFormerMs: 500 });
+  const { put, revert, now, service, grant } = await start(t);
+  await service.rules.set(grant, "d/short/", { keepFormerMs: 500 });
   const { record } = await put("d/purged", "one");
   const to = now();
   await put("d/purged", "two");
-  await depot.versions.remove({ grant, name: record.name, version: record.version });
+  await service.versions.remove({ grant, name: record.name, version: record.version });
   const { lost, completeSince } = await revert("d/", to);
   assert.deepEqual([lost, now() - completeSince], [["d/purged"], 500]);
 });
@@ -144,17 +149,17 @@ test("Trash: it has a file that was deleted, and none that was moved away", asyn
 });
 
 test("Purge: a folder's history goes in a few entries; a locked version stays below its delete marker", async (t) => {
-  const { put, move, remove, list, depot, grant, cluster, s3Entries, files } = await start(t);
-  await depot.rules.set(grant, "d/", { s3Versions: "enabled" });
+  const { put, move, remove, list, service, grant, cluster, s3Entries, files } = await start(t);
+  await service.rules.set(grant, "d/", { s3Versions: "enabled" });
   for (const name of ["d/held", "d/gone", "d/moved", "d/stays", "other"])
     for (const text of ["one", "two"]) await put(name, text);
-  const hold = { terms: { attributes: { isHeld: true } }, preconditions: noPreconditions };
-  await depot.edit({ grant, name: parseFileName("d/held"), ...hold });
+  const hold = { metadata: { attributes: { isHeld: true } }, preconditions: noPreconditions };
+  await service.edit({ grant, name: parseFileName("d/held"), ...hold });
   for (const name of ["d/held", "d/gone"]) await remove(name);
   await move("d/moved", "elsewhere");
   const { replication } = cluster.node(0);
   const before = replication.applied;
-  const purged = await depot.versions.purgeFolder({ grant, prefix: "d/", after: undefined });
+  const purged = await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined });
   assert.deepEqual([purged, replication.applied - before], [{ versions: 6, bytes: 18, locked: 1, next: undefined }, 2]);
   assert.deepEqual(
     (await s3Entries("d/held")).map(({ type }) => type),
@@ -167,13 +172,13 @@ test("Purge: a folder's history goes in a few entries; a locked version stays be
 });
 
 test("Purge: a repeated request leaves what has become noncurrent since", async (t) => {
-  const { put, list, depot, grant } = await start(t);
+  const { put, list, service, grant } = await start(t);
   const purge = () =>
-    depot.versions.purgeFolder({
+    service.versions.purgeFolder({
       grant,
       prefix: "",
       after: undefined,
-      commands: new ManyCommands({ grant, key: "once" }),
+      idempotency: new BatchIdempotency({ grant, key: "once" }),
     });
   await put("a", "one");
   const { record } = await put("a", "two");
@@ -193,8 +198,8 @@ const idOf = (entry: S3Entry | undefined): VersionId =>
 
 for (const isRaised of [false, true])
   test(`S3's versions of level 3 are deleted by the ids that it gave, ${isRaised ? "before they are migrated" : "at level 3"}`, async (t) => {
-    const { put, remove, depot, grant, cluster, s3Entries, files } = await start(t, 3);
-    await depot.rules.set(grant, "b/", { s3Versions: "enabled" });
+    const { put, remove, service, grant, cluster, s3Entries, files } = await start(t, 3);
+    await service.rules.set(grant, "b/", { s3Versions: "enabled" });
     for (const text of ["one", "two", "three"]) {
       await put("b/a", text);
       if (text !== "two") await remove("b/a");
@@ -202,7 +207,7 @@ for (const isRaised of [false, true])
     const [top, three, two, between] = (await s3Entries("b/a")).map(idOf);
     if (isRaised) await cluster.node(0).replication.propose({ type: "raise-level", level: 4 });
     const after = async (id: VersionId | undefined) => {
-      const refusals = await depot.versions.s3.remove({
+      const refusals = await service.versions.s3.remove({
         grant,
         removals: [{ name: parseFileName("b/a"), id: id ?? assert.fail() }],
       });
@@ -216,19 +221,19 @@ for (const isRaised of [false, true])
   });
 
 test("Revert: at level 3 a version comes back as it did in that release, but never over bytes that would not be kept", async (t) => {
-  const { put, files, depot, grant } = await start(t, 3);
+  const { put, files, service, grant } = await start(t, 3);
   const { record } = await put("a", "one");
   const second = await put("a", "two");
-  await depot.versions.revert({ grant, name: record.name, version: record.version });
+  await service.versions.revert({ grant, name: record.name, version: record.version });
   assert.deepEqual(await files(), { a: "one" });
-  await depot.rules.set(grant, "", { keepFormerMs: 0 });
-  const back = depot.versions.revert({ grant, name: record.name, version: version(second.record.version) });
+  await service.rules.set(grant, "", { keepFormerMs: 0 });
+  const back = service.versions.revert({ grant, name: record.name, version: version(second.record.version) });
   await assert.rejects(back, { code: "precondition-failed" });
 });
 
 test("Folder revert: a longer rule does not claim the history that a shorter one had dropped", async (t) => {
-  const { cluster, depot, grant, now, put, remove, revert } = await start(t);
-  const keep = (folder: string, keepFormerMs: number | null) => depot.rules.set(grant, folder, { keepFormerMs });
+  const { cluster, service, grant, now, put, remove, revert } = await start(t);
+  const keep = (folder: string, keepFormerMs: number | null) => service.rules.set(grant, folder, { keepFormerMs });
   const isComplete = async (folder: string, to: number) => (await revert(folder, to)).completeSince <= to;
   await keep("raised/", 0);
   await keep("removed/", 0);

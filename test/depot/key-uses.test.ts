@@ -9,9 +9,9 @@ const [minuteMs, hourMs] = [60_000, 3_600_000];
 
 test("Keys: their last use is known to the hour, and costs the log a command an hour at most, whatever is asked of whom", async () => {
   const cluster = await DepotCluster.start({ nodes: 2 });
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await depot.addKey(cluster.grant, terms);
+  const { key, secret } = await service.addKey(cluster.grant, terms);
   const told = () =>
     cluster.nodes.flatMap((node) => node.replication.proposed.filter(({ type }) => type === "note-uses"));
   const usedAt = () => [
@@ -23,7 +23,7 @@ test("Keys: their last use is known to the hour, and costs the log a command an 
     const hour = Math.floor(cluster.clock.wallMs() / hourMs) * hourMs;
     for (let minutes = 0; minutes < 5; minutes += 1) {
       for (const node of cluster.nodes)
-        node.depot.noteUse(await node.depot.authenticate({ clientId: key.keyId, secret }));
+        node.service.recordUse(await node.service.authenticate({ clientId: key.keyId, secret }));
       cluster.clock.advance(minuteMs);
       await cluster.until(async () => usedAt()[0] === hour, "the use is noted");
     }
@@ -35,9 +35,9 @@ test("Keys: their last use is known to the hour, and costs the log a command an 
 
 test("Keys: uses are noted once the group knows the command", async () => {
   const cluster = await DepotCluster.start({ nodes: 1, level: 2 });
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const use = () => {
-    depot.noteUse(cluster.grant);
+    service.recordUse(cluster.grant);
     cluster.clock.advance(minuteMs);
   };
   use();
@@ -49,9 +49,9 @@ test("Keys: uses are noted once the group knows the command", async () => {
 
 test("Keys: a door that is closed notes no more uses", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
-  const { depot, replication } = cluster.node(0);
-  depot.noteUse(cluster.grant);
-  await depot.close();
+  const { service, replication } = cluster.node(0);
+  service.recordUse(cluster.grant);
+  await service.close();
   cluster.clock.advance(minuteMs);
   assert.deepEqual(
     replication.proposed.filter(({ type }) => type === "note-uses"),

@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 
 test("Repeated: a request counts once also where the group's level was raised in between", async () => {
   const cluster = await DepotCluster.start({ nodes: 2, level: 2 });
-  const ask = (at: number, said: string) => {
-    const request = { grant: cluster.grant, name: parseFileName("a"), verb: "deposit", key: "the key" } as const;
-    return cluster.deposit(at, "a", Buffer.from("bytes"), { commands: new RequestCommands({ ...request, said }) });
+  const ask = (at: number, fingerprint: string) => {
+    const request = { grant: cluster.grant, name: parseFileName("a"), operation: "deposit", key: "the key" } as const;
+    return cluster.deposit(at, "a", Buffer.from("bytes"), {
+      idempotency: new RequestIdempotency({ ...request, fingerprint }),
+    });
   };
   const first = await ask(0, "create only");
   assert.deepEqual((await ask(1, "create only")).record, first.record);
@@ -24,9 +26,9 @@ test("Repeated: a removal counts once also at a node that has heard neither of i
   const { grant } = cluster;
   const name = parseFileName("a");
   const remove = (at: number) => {
-    const { depot, replication } = cluster.node(at);
-    const commands = new RequestCommands({ grant, name, verb: "remove", key: "the key", said: "" });
-    return depot.remove(name, { ...noPreconditions, grant, commands, confirm: () => replication.barrier() });
+    const { service, replication } = cluster.node(at);
+    const idempotency = new RequestIdempotency({ grant, name, operation: "remove", key: "the key", fingerprint: "" });
+    return service.remove(name, { ...noPreconditions, grant, idempotency, confirm: () => replication.barrier() });
   };
   await cluster.deposit(0, name, Buffer.from("bytes"));
   cluster.node(1).replication.isCut = true;

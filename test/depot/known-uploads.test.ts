@@ -1,38 +1,38 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ClientId, newClientId, newUploadId, parseNodeId, type UploadId } from "../../node/base/ids.ts";
-import { KnownUploads } from "../../node/depot/uploads/known-uploads.ts";
+import { UploadIndex } from "../../node/depot/uploads/known-uploads.ts";
 import type { UploadRecord } from "../../node/storage/uploads/upload-record.ts";
 
 const self = parseNodeId("n1");
 assert.ok(self !== undefined);
 const record = { touchedAt: 0, crc: 0, blobIds: [] };
 
-function noteMany(known: KnownUploads, clientId: ClientId, end?: UploadRecord["end"]): UploadId[] {
+function noteMany(known: UploadIndex, clientId: ClientId, end?: UploadRecord["end"]): UploadId[] {
   return Array.from({ length: 1000 }, (_, atMs) => {
     const uploadId = newUploadId(self!);
     const facts = { clientId } as UploadRecord["facts"];
-    known.note(uploadId, { ...record, facts, end, keptBytes: 3 }, atMs);
+    known.set(uploadId, { ...record, facts, end, keptBytes: 3 }, atMs);
     return uploadId;
   });
 }
 
 test("Known uploads: a client who has begun too many is refused, and no other", () => {
-  const known = new KnownUploads();
+  const known = new UploadIndex();
   const clientId = newClientId();
   const [first] = noteMany(known, clientId);
-  assert.throws(() => known.inTheWay({ clientId }), { code: "too-many-requests" });
-  assert.deepEqual(known.inTheWay({ clientId: newClientId() }), []);
+  assert.throws(() => known.toEvict({ clientId }), { code: "too-many-requests" });
+  assert.deepEqual(known.toEvict({ clientId: newClientId() }), []);
   assert.deepEqual(known.unfinished, { uploads: 1000, bytes: 3000 });
-  known.forget({ clientId, uploadId: first! });
-  assert.deepEqual(known.inTheWay({ clientId }), []);
+  known.remove({ clientId, uploadId: first! });
+  assert.deepEqual(known.toEvict({ clientId }), []);
 });
 
 test("Known uploads: what ended first makes room for a new one", () => {
-  const known = new KnownUploads();
+  const known = new UploadIndex();
   const clientId = newClientId();
   const [first, second] = noteMany(known, clientId, { type: "refused", code: "digest-mismatch", detail: "" });
-  assert.deepEqual(known.inTheWay({ clientId }), [{ clientId, uploadId: first }]);
+  assert.deepEqual(known.toEvict({ clientId }), [{ clientId, uploadId: first }]);
   assert.deepEqual(
     [...known.idleSince(1)],
     [first, second].map((uploadId) => ({ clientId, uploadId })),
@@ -40,25 +40,28 @@ test("Known uploads: what ended first makes room for a new one", () => {
 });
 
 test("Known uploads: one that goes on while others are being forgotten is idle no more", () => {
-  const known = new KnownUploads();
+  const known = new UploadIndex();
   const clientId = newClientId();
   const [first, second, third] = noteMany(known, clientId);
   const found: UploadId[] = [];
   for (const key of known.idleSince(2)) {
     found.push(key.uploadId);
-    known.forget(key);
+    known.remove(key);
     const facts = { clientId } as UploadRecord["facts"];
-    known.note(second!, { ...record, facts, end: undefined, keptBytes: 4 }, 5000);
+    known.set(second!, { ...record, facts, end: undefined, keptBytes: 4 }, 5000);
   }
   assert.deepEqual(found, [first, third]);
 });
 
 test("Known uploads: what a record says of the time before counts, and is to be written anew as that grows", () => {
-  const known = new KnownUploads();
+  const known = new UploadIndex();
   const clientId = newClientId();
   const uploadId = newUploadId(self!);
   const facts = { clientId } as UploadRecord["facts"];
-  known.note(uploadId, { ...record, facts, idleMs: 700, end: undefined, keptBytes: 3 }, 1000);
+  known.set(uploadId, { ...record, facts, idleMs: 700, end: undefined, keptBytes: 3 }, 1000);
   assert.deepEqual([[...known.idleSince(299)].length, [...known.idleSince(300)].length], [0, 1]);
-  assert.deepEqual([[...known.idleUnnoted(1099, 100)].length, [...known.idleUnnoted(1100, 100)].length], [0, 1]);
+  assert.deepEqual(
+    [[...known.withUnrecordedIdle(1099, 100)].length, [...known.withUnrecordedIdle(1100, 100)].length],
+    [0, 1],
+  );
 });

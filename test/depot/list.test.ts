@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { systemClock } from "../../node/base/clock.ts";
 import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from "../../node/base/ids.ts";
-import { Turns } from "../../node/base/turns.ts";
+import { TickLimiter } from "../../node/base/turns.ts";
 import { fileKey } from "../../node/catalog/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { encodeFile } from "../../node/catalog/row-codec.ts";
@@ -15,13 +15,13 @@ import { MapCatalog } from "../support/map-catalog.ts";
 
 const clientId = newClientId();
 const everything = { prefix: "", delimiter: undefined, after: undefined, limit: 1000 };
-type Asked = Partial<{
+type RequestContext = Partial<{
   prefix: string;
   delimiter: string | undefined;
   after: string | undefined;
   limit: number;
   search: string;
-  hasLeft: () => boolean;
+  isAborted: () => boolean;
 }>;
 
 test("List: names come in the order of their UTF-8 bytes, not of UTF-16", async () => {
@@ -58,7 +58,7 @@ test("List: another client's files are never seen", async () => {
 
 test("List: of many that are asked for at once, each turn of the event loop decodes a few", async () => {
   let due: (() => void)[] = [];
-  const turns = new Turns({ ...systemClock, soon: (task) => due.push(task) });
+  const turns = new TickLimiter({ ...systemClock, defer: (task) => due.push(task) });
   const catalog = catalogOf(Array.from({ length: 300 }, (_, at) => `${at}`));
   const lists = Array.from({ length: 10 }, () => list(catalog, turns, { grant: grantTo({ clientId }), ...everything }));
   let listed = 0;
@@ -81,8 +81,8 @@ test("List: of many that are asked for at once, each turn of the event loop deco
 test("List: a list whose client has left is read no further", async () => {
   const catalog = catalogOf(Array.from({ length: 2000 }, (_, at) => `${at}`));
   let turns = 0;
-  const hasLeft = () => ++turns === 1;
-  await assert.rejects(ask(catalog, { hasLeft, limit: 2000 }), { code: "upload-aborted" });
+  const isAborted = () => ++turns === 1;
+  await assert.rejects(ask(catalog, { isAborted, limit: 2000 }), { code: "upload-aborted" });
   assert.deepEqual([turns, catalog.rowsRead], [1, 1024]);
 });
 
@@ -99,7 +99,7 @@ test("List: a page of folders reads some rows of each large one, and many small 
     const inside = Array.from({ length: filesInEach }, (_, at) => at);
     const catalog = catalogOf(folders.flatMap((folder) => inside.map((at) => `${folder}${at}`)));
     let reads = 0;
-    const page = await ask(catalog, { delimiter: "/", hasLeft: () => (reads += 1) === 0 });
+    const page = await ask(catalog, { delimiter: "/", isAborted: () => (reads += 1) === 0 });
     assert.deepEqual(page.prefixes, folders);
     return { reads, rows: catalog.rowsRead };
   };
@@ -111,7 +111,7 @@ test("List: a page of folders reads some rows of each large one, and many small 
 test("List: plain files are read in large pieces with a delimiter too", async () => {
   const catalog = catalogOf(Array.from({ length: 3000 }, (_, at) => `${at}`));
   let reads = 0;
-  const page = await ask(catalog, { delimiter: "/", limit: 3000, hasLeft: () => (reads += 1) === 0 });
+  const page = await ask(catalog, { delimiter: "/", limit: 3000, isAborted: () => (reads += 1) === 0 });
   assert.equal(page.records.length, 3000);
   assert.ok(reads < 10, `${reads} reads`);
 });
@@ -147,7 +147,7 @@ test("List: a search goes on where its page ended, however little was found in i
     let after: string | undefined;
     do {
       const asked = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: "found", after, limit };
-      const page = await search(catalog, new Turns(systemClock), asked, 1024);
+      const page = await search(catalog, new TickLimiter(systemClock), asked, 1024);
       found.push(...page.prefixes);
       after = page.next;
     } while (after !== undefined);
@@ -177,7 +177,7 @@ test("List: every page is what sorting, grouping and cutting all names gives", a
       fc.integer({ min: 1, max: 8 }),
       async (names, prefix, delimiter, after, limit) => {
         const request = { grant: grantTo({ clientId }), prefix, delimiter, after, limit };
-        const page = await list(catalogOf(names), new Turns(systemClock), request);
+        const page = await list(catalogOf(names), new TickLimiter(systemClock), request);
         assert.deepEqual({ ...page, records: namesOf(page) }, naiveList(names, request));
       },
     ),
@@ -241,8 +241,8 @@ function naiveList(
   };
 }
 
-function ask(catalog: MapCatalog, asked: Asked): Promise<ListPage> {
-  return list(catalog, new Turns(systemClock), { grant: grantTo({ clientId }), ...everything, ...asked });
+function ask(catalog: MapCatalog, asked: RequestContext): Promise<ListPage> {
+  return list(catalog, new TickLimiter(systemClock), { grant: grantTo({ clientId }), ...everything, ...asked });
 }
 
 function namesOf({ records }: ListPage): string[] {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FileAttributes } from "../../node/catalog/attributes.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { ManyCommands } from "../../node/depot/many/many-commands.ts";
+import { BatchIdempotency } from "../../node/depot/many/many-commands.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 import { grantOf } from "../support/grants.ts";
 
@@ -29,20 +29,20 @@ test("Locks: a node whose clock is years ahead ends none", async (t) => {
   const name = parseFileName("ahead");
   const { record } = await put("ahead", "one", { retention: { mode: "compliance", until: nowMs + yearMs } });
   assert.equal(record.updatedAt, nowMs);
-  const { depot } = cluster.node(0);
-  await depot.remove(name, { grant: cluster.grant, ...noPreconditions });
+  const { service } = cluster.node(0);
+  await service.remove(name, { grant: cluster.grant, ...noPreconditions });
   const removal = { grant: cluster.grant, name, version: record.version };
-  await assert.rejects(depot.versions.remove(removal), { code: "forbidden" });
+  await assert.rejects(service.versions.remove(removal), { code: "forbidden" });
 });
 
 test("Locks: all former versions of a file are removed but for those that are locked, which are counted", async () => {
   const until = cluster.clock.wallMs() + yearMs;
-  await cluster.node(0).depot.rules.set(cluster.grant, "", { keepFormerMs: yearMs });
+  await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: yearMs });
   for (const at of [1, 2, 3]) await put("some", `free ${at}`);
   await put("some", "locked", { retention: { mode: "governance", until } });
   await put("some", "held", { isHeld: true });
   await put("some", "last");
-  const { versions } = cluster.node(0).depot;
+  const { versions } = cluster.node(0).service;
   const name = parseFileName("some");
   await assert.rejects(versions.remove({ grant: cluster.grant, name, version: undefined }), {
     code: "forbidden",
@@ -57,26 +57,26 @@ test("Locks: the deletion of a locked version is refused again when it is repeat
   const { record } = await put("again", "held", { isHeld: true });
   await put("again", "last");
   for (const _ of ["first", "repeated"]) {
-    const commands = new ManyCommands({ grant, key: "a key" });
-    const removal = { grant, commands, name: parseFileName("again"), version: record.version };
-    await assert.rejects(cluster.node(0).depot.versions.remove(removal), { code: "forbidden" });
+    const idempotency = new BatchIdempotency({ grant, key: "a key" });
+    const removal = { grant, idempotency, name: parseFileName("again"), version: record.version };
+    await assert.rejects(cluster.node(0).service.versions.remove(removal), { code: "forbidden" });
   }
 });
 
 test("Clients: one with locked files loses the others, and stays disabled until the locks have ended", async () => {
-  const { depot, replication } = cluster.node(0);
-  const { client } = await depot.registerClient("keeper");
+  const { service, replication } = cluster.node(0);
+  const { client } = await service.registerClient("keeper");
   const grant = grantOf(replication.catalog, client.clientId);
   const until = cluster.clock.wallMs() + yearMs;
   await put("a", "locked", { retention: { mode: "compliance", until } }, grant);
   await put("a", "free", {}, grant);
   for (const _ of [1, 2])
-    await assert.rejects(depot.removeClient(client.clientId), {
+    await assert.rejects(service.removeClient(client.clientId), {
       code: "forbidden",
       message: `1 locked version stays, the last until ${new Date(until).toISOString()}: the client stays too, disabled, and can be removed then`,
     });
-  const { files, former, isDisabled } = await depot.client(client.clientId);
-  assert.deepEqual([files, former?.files, isDisabled], [0, 1, true]);
+  const { files, noncurrent, isDisabled } = await service.client(client.clientId);
+  assert.deepEqual([files, noncurrent?.files, isDisabled], [0, 1, true]);
   cluster.clock.advance(yearMs);
-  assert.equal(await depot.removeClient(client.clientId), undefined);
+  assert.equal(await service.removeClient(client.clientId), undefined);
 });

@@ -10,7 +10,7 @@ test("Reconcile: that a replica is lost is told at once, however much waits to b
   const node = cluster.nodes.find(({ id }) => id === record.holders[0]?.node) ?? assert.fail("no holder");
   const lose = async (blobId: typeof record.blob.blobId) => {
     await node.holder.discard([blobId]);
-    node.depot.reportLost({ blobId, how: "gone" });
+    node.service.reportLost({ blobId, how: "gone" });
   };
   await lose(large.record.blob.blobId);
   await cluster.untilWhole("large", 3);

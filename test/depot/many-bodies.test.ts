@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
-import { Turns } from "../../node/base/turns.ts";
+import { TickLimiter } from "../../node/base/turns.ts";
 import { chunksOf, DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 
@@ -41,12 +41,12 @@ test("Deposit: of many large bodies that come at once few are in memory, and all
 test("Deposit: of many large bodies that come at once, the first are whole long before the last are read", async () => {
   const count = 200;
   const bytes = someBytes(sizeBytes);
-  const [halfway, reads] = [Promise.withResolvers<void>(), new Turns(systemClock)];
+  const [halfway, reads] = [Promise.withResolvers<void>(), new TickLimiter(systemClock)];
   let takenBytes = 0;
   // All of it has come, and it is read in turn with that of the others.
   async function* paced() {
     for await (const chunk of chunksOf(bytes)) {
-      await reads.next();
+      await reads.acquire();
       takenBytes += chunk.length;
       if (takenBytes > (count * sizeBytes) / 2) halfway.resolve();
       yield chunk;
@@ -54,7 +54,7 @@ test("Deposit: of many large bodies that come at once, the first are whole long 
   }
   let ended = 0;
   const deposits = Array.from({ length: count }, async (_, at) => {
-    const whole = { body: paced(), hasSent: () => true, replicas: 1 };
+    const whole = { body: paced(), hasUnreadBytes: () => true, replicas: 1 };
     await cluster.deposit(0, `first/${at}`, bytes, whole);
     ended += 1;
   });
@@ -111,7 +111,7 @@ test("Deposit: a client with one large body does not wait behind hundreds of ano
       ended += 1;
     }),
   );
-  const { client } = await cluster.node(0).depot.registerClient("alone");
+  const { client } = await cluster.node(0).service.registerClient("alone");
   const bytes = someBytes(sizeBytes);
   await cluster.deposit(0, "alone", bytes, { grant: grantTo(client), replicas: 1 });
   assert.ok(ended < 150, `${ended} of 300 came first`);

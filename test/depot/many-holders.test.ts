@@ -10,12 +10,12 @@ test("Many files: those of one batch lie on the same nodes, those of many batche
     const files = [0, 1, 2, 3].map((at) => ({
       name: parseFileName(`${batch}/${at}`),
       bytes: Buffer.alloc(at * 1000, batch),
-      terms: { replicas: 2 },
+      metadata: { replicas: 2 },
       preconditions: noPreconditions,
     }));
-    const results = await cluster.node(0).depot.depositMany({ grant: cluster.grant }, files);
+    const results = await cluster.node(0).service.depositBatch({ grant: cluster.grant }, files);
     const holders = results.map((result) =>
-      "answer" in result ? result.answer.record.holders.map(({ node }) => node) : [],
+      "value" in result ? result.value.record.holders.map(({ node }) => node) : [],
     );
     assert.equal(holders[0]?.length, 2);
     for (const each of holders) assert.deepEqual(each, holders[0]);

@@ -3,7 +3,7 @@ import { beforeEach, describe, test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { logIndex, type NodeId, newIncarnation } from "../../node/base/ids.ts";
 import { firstLevel } from "../../node/catalog/level.ts";
-import type { MemberFacts } from "../../node/catalog/types.ts";
+import type { MemberInfo } from "../../node/catalog/types.ts";
 import { blankHello } from "../../node/consensus/founding.ts";
 import type { Gossip } from "../../node/consensus/types.ts";
 import type { ClusterEvent } from "../../node/depot/types.ts";
@@ -14,7 +14,7 @@ import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const at = { host: "10.0.0.4", port: 4104 };
 
-function facts(id: NodeId): MemberFacts {
+function facts(id: NodeId): MemberInfo {
   const api = { host: "0.0.0.0", port: 4004 };
   return { id, incarnation: newIncarnation(), role: "voter", zone: "d", api, peer: { host: "0.0.0.0", port: 4104 } };
 }
@@ -41,8 +41,8 @@ describe("adding a node", () => {
       assert.deepEqual(address, at);
       return { ...blank(n4), self };
     };
-    assert.deepEqual(await cluster.node(1).depot.addMember(n4, at), { node: n4, membership: "learner" });
-    const { nodes } = await cluster.node(0).depot.clusterStatus();
+    assert.deepEqual(await cluster.node(1).service.addMember(n4, at), { node: n4, membership: "learner" });
+    const { nodes } = await cluster.node(0).service.clusterStatus();
     const added = nodes.find(({ member }) => member.id === n4);
     assert.equal(added?.membership, "learner");
     assert.deepEqual(added?.member.peer, at);
@@ -51,68 +51,68 @@ describe("adding a node", () => {
   });
 
   test("no node there, another node there, a node of another group, one that is too old: each says what to do, and nothing is changed", async () => {
-    const { depot } = cluster.node(0);
-    await refused(depot.addMember(n4, at), "node-unreachable", /10\.0\.0\.4:4104: start it first/);
+    const { service } = cluster.node(0);
+    await refused(service.addMember(n4, at), "node-unreachable", /10\.0\.0\.4:4104: start it first/);
     cluster.onHello = () => {
       throw new DepositoError("peer-refused", "this node is starting");
     };
-    await refused(depot.addMember(n4, at), "node-unreachable", /starting/);
+    await refused(service.addMember(n4, at), "node-unreachable", /starting/);
     cluster.onHello = () => blank(n3);
-    await refused(depot.addMember(n4, at), "node-mismatch", /answers node n3, not n4/);
+    await refused(service.addMember(n4, at), "node-mismatch", /answers node n3, not n4/);
     cluster.onHello = () => {
       throw new DepositoError("not-a-member", "401: is the cluster secret the same on both nodes?");
     };
-    await refused(depot.addMember(n4, at), "node-mismatch", /cluster secret/);
+    await refused(service.addMember(n4, at), "node-mismatch", /cluster secret/);
     cluster.onHello = () => ({ ...blank(n4), level: firstLevel });
-    await refused(depot.addMember(n4, at), "node-mismatch", /older deposito/);
-    await refused(depot.addMember(n4, { ...at, host: "0.0.0.0" }), "node-mismatch", /leads each node to itself/);
-    assert.equal((await depot.clusterStatus()).nodes.length, 3);
+    await refused(service.addMember(n4, at), "node-mismatch", /older deposito/);
+    await refused(service.addMember(n4, { ...at, host: "0.0.0.0" }), "node-mismatch", /leads each node to itself/);
+    assert.equal((await service.clusterStatus()).nodes.length, 3);
   });
 
   test("a node with the directory of a former membership is not added; a present member is told that it is one", async () => {
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     const members = replication.members();
     const roster = { clusterName: "x", applied: logIndex(1), members } as unknown as Roster;
     cluster.onHello = () => ({ self: facts(n4), roster });
-    await refused(depot.addMember(n4, at), "node-mismatch", /empty the directory/);
+    await refused(service.addMember(n4, at), "node-mismatch", /empty the directory/);
     const self = members.find(({ id }) => id === n3);
     assert.ok(self);
     cluster.onHello = () => ({ self, roster });
-    await refused(depot.addMember(n3, at), "already-a-member", /nothing to do/);
+    await refused(service.addMember(n3, at), "already-a-member", /nothing to do/);
     cluster.onHello = () => blank(n3);
-    await refused(depot.addMember(n3, at), "already-a-member", /remove it first/);
+    await refused(service.addMember(n3, at), "already-a-member", /remove it first/);
   });
 
   test("a failure that is not the network's is not blamed on the node", async () => {
     cluster.onHello = () => {
       throw new TypeError("a bug");
     };
-    await assert.rejects(cluster.node(0).depot.addMember(n4, at), TypeError);
+    await assert.rejects(cluster.node(0).service.addMember(n4, at), TypeError);
   });
 });
 
 describe("removing a node", () => {
   test("it is leaving, and every other change is busy", async () => {
-    const { depot } = cluster.node(0);
-    assert.deepEqual(await depot.removeMember(n3, { acceptLoss: false }), { node: n3, membership: "leaving" });
-    await refused(depot.removeMember(n2, { acceptLoss: false }), "node-busy", /n3 is being removed/);
-    assert.equal((await depot.clusterStatus()).nodes[2]?.membership, "leaving");
-    await refused(depot.removeMember(n4, { acceptLoss: false }), "node-not-found", /no node n4/);
+    const { service } = cluster.node(0);
+    assert.deepEqual(await service.removeMember(n3, { acceptLoss: false }), { node: n3, membership: "leaving" });
+    await refused(service.removeMember(n2, { acceptLoss: false }), "node-busy", /n3 is being removed/);
+    assert.equal((await service.clusterStatus()).nodes[2]?.membership, "leaving");
+    await refused(service.removeMember(n4, { acceptLoss: false }), "node-not-found", /no node n4/);
   });
 
   test("where too few of the other voters can be reached it is not begun", async () => {
     cluster.takeDown(1);
-    const { depot } = cluster.node(0);
-    await refused(depot.removeMember(n3, { acceptLoss: false }), "node-unreachable", /bring n2 back/);
-    assert.deepEqual(await depot.removeMember(n2, { acceptLoss: true }), { node: n2, membership: "leaving" });
+    const { service } = cluster.node(0);
+    await refused(service.removeMember(n3, { acceptLoss: false }), "node-unreachable", /bring n2 back/);
+    assert.deepEqual(await service.removeMember(n2, { acceptLoss: true }), { node: n2, membership: "leaving" });
   });
 
   test("locked files are not given up with a node that answers", async () => {
-    const { depot } = cluster.node(0);
-    await cluster.node(0).depot.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
-    await refused(depot.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 answers, and may have the only/);
+    const { service } = cluster.node(0);
+    await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
+    await refused(service.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 answers, and may have the only/);
     cluster.takeDown(2);
-    assert.deepEqual(await depot.removeMember(n3, { acceptLoss: true }), { node: n3, membership: "leaving" });
+    assert.deepEqual(await service.removeMember(n3, { acceptLoss: true }), { node: n3, membership: "leaving" });
   });
 
   test("a deposit whose node left while the bytes were on their way is made on another one", async () => {
@@ -135,23 +135,23 @@ describe("removing a node", () => {
 
 describe("draining a node", () => {
   test("it stays a voter and takes no replicas, until that is cancelled", async () => {
-    const { depot } = cluster.node(0);
-    assert.deepEqual(await depot.drainMember(n3, { cancel: false }), { node: n3, membership: "voter" });
-    assert.equal((await depot.clusterStatus()).nodes[2]?.member.state, "draining");
+    const { service } = cluster.node(0);
+    assert.deepEqual(await service.drainMember(n3, { cancel: false }), { node: n3, membership: "voter" });
+    assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "draining");
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 2 });
     assert.deepEqual(record.holders.map(({ node }) => node).sort(), [n1, n2]);
-    await depot.drainMember(n3, { cancel: true });
-    assert.equal((await depot.clusterStatus()).nodes[2]?.member.state, "member");
+    await service.drainMember(n3, { cancel: true });
+    assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "member");
   });
 
   test("an unknown one, one that is being removed, and the last that takes replicas are refused", async () => {
-    const { depot } = cluster.node(0);
-    await refused(depot.drainMember(n4, { cancel: false }), "node-not-found", /no node n4/);
-    await depot.drainMember(n1, { cancel: false });
-    await depot.drainMember(n2, { cancel: false });
-    await refused(depot.drainMember(n3, { cancel: false }), "node-busy", /no other node than n3 takes replicas/);
-    await depot.removeMember(n2, { acceptLoss: false });
-    await refused(depot.drainMember(n2, { cancel: true }), "node-busy", /n2 is being removed/);
+    const { service } = cluster.node(0);
+    await refused(service.drainMember(n4, { cancel: false }), "node-not-found", /no node n4/);
+    await service.drainMember(n1, { cancel: false });
+    await service.drainMember(n2, { cancel: false });
+    await refused(service.drainMember(n3, { cancel: false }), "node-busy", /no other node than n3 takes replicas/);
+    await service.removeMember(n2, { acceptLoss: false });
+    await refused(service.drainMember(n2, { cancel: true }), "node-busy", /n2 is being removed/);
   });
 });
 
@@ -169,10 +169,10 @@ describe("a node that is away", () => {
 
 describe("files at risk", () => {
   test("the status counts them while a node is away", async () => {
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     await cluster.deposit(0, "g", someBytes(100), { replicas: 1 });
-    assert.deepEqual((await depot.clusterStatus()).risk, {
+    assert.deepEqual((await service.clusterStatus()).risk, {
       short: 0,
       atRisk: 0,
       unreadable: 0,
@@ -180,41 +180,41 @@ describe("files at risk", () => {
       isExact: true,
     });
     for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
-    while (!(await depot.clusterStatus()).risk.isExact);
-    const { risk, replicas } = await depot.clusterStatus();
+    while (!(await service.clusterStatus()).risk.isExact);
+    const { risk, replicas } = await service.clusterStatus();
     assert.deepEqual([risk.short, risk.atRisk], [1, 1]);
     assert.deepEqual([replicas.present + replicas.away, replicas.away >= 2], [4, true]);
   });
 
   test("who asks once is told how it is, and not how it was when it was asked last", async () => {
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
-    const { short, atRisk, isExact } = (await depot.clusterStatus()).risk;
+    const { short, atRisk, isExact } = (await service.clusterStatus()).risk;
     assert.deepEqual({ short, atRisk, isExact }, { short: 1, atRisk: 1, isExact: true });
     await cluster.deposit(0, "g", someBytes(100), { replicas: 3 });
     cluster.clock.advance(3_600_000);
-    assert.equal((await depot.clusterStatus()).risk.atRisk, 2);
+    assert.equal((await service.clusterStatus()).risk.atRisk, 2);
   });
 });
 
 describe("a leaving node", () => {
   test("is asked for bytes last of those that live", async () => {
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     const gossip = { of: (node: NodeId) => ({ alive: node !== n3 }) } as unknown as Gossip;
     const order = () => sourcesOf({ self: n4, gossip, replication }, record);
     const first = order()[0];
     assert.ok(first !== undefined && first !== n3);
-    await depot.removeMember(first, { acceptLoss: false });
+    await service.removeMember(first, { acceptLoss: false });
     assert.deepEqual(order(), [first === n1 ? n2 : n1, first, n3]);
   });
 });
 
 describe("handing leadership over", () => {
   test("resolves once this node sees the new leader, asking again where the request was lost", async () => {
-    const { depot, replication } = cluster.node(0);
-    const moving = depot.moveLeadership(n2);
+    const { service, replication } = cluster.node(0);
+    const moving = service.moveLeadership(n2);
     assert.deepEqual(replication.transfers, [n2]);
     cluster.clock.advance(2500);
     await new Promise((resolve) => setImmediate(resolve));
@@ -222,20 +222,20 @@ describe("handing leadership over", () => {
     replication.follow(undefined);
     replication.follow(n2);
     assert.deepEqual(await moving, { term: 1 });
-    assert.deepEqual(await depot.moveLeadership(n2), { term: 1 }, "it leads already");
+    assert.deepEqual(await service.moveLeadership(n2), { term: 1 }, "it leads already");
     assert.equal(replication.transfers.length, 2);
   });
 
   test("an unknown node, one that does not vote, one that is silent, and one that does not take over", async () => {
-    const { depot, replication } = cluster.node(0);
-    await refused(depot.moveLeadership(n4), "node-not-found", /no node n4/);
+    const { service, replication } = cluster.node(0);
+    await refused(service.moveLeadership(n4), "node-not-found", /no node n4/);
     cluster.onHello = () => blank(n4);
-    await depot.addMember(n4, at);
-    await refused(depot.moveLeadership(n4), "node-mismatch", /does not vote/);
+    await service.addMember(n4, at);
+    await refused(service.moveLeadership(n4), "node-mismatch", /does not vote/);
     cluster.takeDown(2);
-    await refused(depot.moveLeadership(n3), "node-unreachable", /cannot be reached/);
+    await refused(service.moveLeadership(n3), "node-unreachable", /cannot be reached/);
     assert.deepEqual(replication.transfers, []);
-    const late = refused(depot.moveLeadership(n2), "node-unreachable", /5000 ms/);
+    const late = refused(service.moveLeadership(n2), "node-unreachable", /5000 ms/);
     for (let seconds = 0; seconds < 6; seconds++) {
       cluster.clock.advance(1000);
       await new Promise((resolve) => setImmediate(resolve));
@@ -246,9 +246,9 @@ describe("handing leadership over", () => {
 
 describe("events", () => {
   test("a listener is told how things stand, then what changes, and nothing once it ended", async () => {
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     const told: ClusterEvent[] = [];
-    const end = depot.clusterEvents((event) => told.push(event));
+    const end = service.clusterEvents((event) => told.push(event));
     assert.deepEqual(told.splice(0), [
       { type: "leader", leader: n1, term: 1 },
       { type: "repair", missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 },
@@ -262,9 +262,9 @@ describe("events", () => {
     cluster.takeDown(1);
     cluster.clock.advance(500);
     assert.deepEqual(told.splice(0), [{ type: "node", node: n2, state: "down" }]);
-    await depot.removeMember(n3, { acceptLoss: false }).catch(() => undefined);
+    await service.removeMember(n3, { acceptLoss: false }).catch(() => undefined);
     cluster.bringBack(1);
-    await depot.removeMember(n3, { acceptLoss: false });
+    await service.removeMember(n3, { acceptLoss: false });
     assert.ok(told.some((event) => event.type === "member" && event.node === n3 && event.membership === "leaving"));
     end();
     end();
@@ -275,16 +275,16 @@ describe("events", () => {
   });
 
   test("what is lacking is told of, and what a node that is drained still has", async () => {
-    const { depot } = cluster.node(0);
+    const { service } = cluster.node(0);
     const told: ClusterEvent[] = [];
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
-    const end = depot.clusterEvents((event) => told.push(event));
+    const end = service.clusterEvents((event) => told.push(event));
     const none = { missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 };
     assert.deepEqual(
       told.filter(({ type }) => type === "repair"),
       [{ type: "repair", ...none }],
     );
-    await depot.drainMember(n3, { cancel: false });
+    await service.drainMember(n3, { cancel: false });
     const emptying = told.filter(({ type }) => type === "emptying");
     assert.deepEqual(emptying.length, 1);
     assert.ok(emptying[0]?.type === "emptying" && emptying[0].replicas.present === 1 && emptying[0].node === n3);
@@ -292,17 +292,17 @@ describe("events", () => {
   });
 
   test("a node that is forgotten is told of as removed, and who comes later begins with what is", async () => {
-    const { depot, replication } = cluster.node(0);
+    const { service, replication } = cluster.node(0);
     const told: ClusterEvent[] = [];
     cluster.onHello = () => blank(n4);
-    await depot.addMember(n4, at);
-    const end = depot.clusterEvents((event) => told.push(event));
+    await service.addMember(n4, at);
+    const end = service.clusterEvents((event) => told.push(event));
     const life = replication.members().find(({ id }) => id === n4)?.life ?? logIndex(0);
-    await depot.removeMember(n4, { acceptLoss: false });
+    await service.removeMember(n4, { acceptLoss: false });
     await replication.propose({ type: "forget-member", node: n4, life });
     assert.deepEqual(told.at(-1), { type: "member", node: n4, membership: "removed" });
     const later: ClusterEvent[] = [];
-    depot.clusterEvents((event) => later.push(event))();
+    service.clusterEvents((event) => later.push(event))();
     assert.ok(later.length > 0 && later.every((event) => !("node" in event && event.node === n4)));
     end();
   });

@@ -4,34 +4,34 @@ import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { recordTag } from "../../node/catalog/preconditions.ts";
-import { ManyCommands } from "../../node/depot/many/many-commands.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { BatchIdempotency } from "../../node/depot/many/many-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import type { EditRequest } from "../../node/depot/types.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 
 const names = (from: string, to: string) => ({
   name: parseFileName(from),
   newName: parseFileName(to),
-  terms: {},
+  metadata: {},
   preconditions: noPreconditions,
 });
 
 async function start(t: TestContext) {
   const cluster = await DepotCluster.start({ nodes: 3 }, t);
   const { grant } = cluster;
-  const { depot } = cluster.node(0);
-  await depot.rules.set(grant, "b/", { s3Versions: "enabled" });
+  const { service } = cluster.node(0);
+  await service.rules.set(grant, "b/", { s3Versions: "enabled" });
   return {
     cluster,
-    depot,
+    service,
     grant,
     put: async (name: string, bytes: Uint8Array) => (await cluster.deposit(0, name, bytes, { replicas: 3 })).record,
     move: (from: string, to: string, more: Partial<EditRequest> = {}, at = 0) =>
-      cluster.node(at).depot.edit({ grant, ...names(from, to), ...more }),
+      cluster.node(at).service.edit({ grant, ...names(from, to), ...more }),
     /** The blobs of a name's versions, the newest first. */
     async blobsOf(name: string) {
       const of = { name: parseFileName(name) };
-      const { versions } = await depot.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100 });
+      const { versions } = await service.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100 });
       return versions.map(({ record }) => record.blob.blobId);
     },
     /** Runs `act` before the next copy that a holder makes. */
@@ -46,12 +46,12 @@ async function start(t: TestContext) {
 }
 
 test("Move of an S3 version: it stays with its name, the new name gets a copy, and a revert undoes both", async (t) => {
-  const { cluster, depot, grant, put, move, blobsOf } = await start(t);
+  const { cluster, service, grant, put, move, blobsOf } = await start(t);
   const bytes = someBytes(300_000);
   const source = await put("b/a", bytes);
   const to = cluster.clock.wallMs();
   cluster.clock.advance(1000);
-  const plan = await depot.planEdit({ grant, ...names("b/a", "b/c") });
+  const plan = await service.planEdit({ grant, ...names("b/a", "b/c") });
   assert.deepEqual([plan.bytesToCopy, await cluster.blobCount()], [900_000, 3]);
   const moved = await move("b/a", "b/c");
   assert.deepEqual([moved.replicas, moved.createdAt, await cluster.blobCount()], [3, source.createdAt, 6]);
@@ -60,7 +60,7 @@ test("Move of an S3 version: it stays with its name, the new name gets a copy, a
   await assert.rejects(cluster.record(0, "b/a"), { code: "file-not-found" });
 
   cluster.clock.advance(1000);
-  const reverted = await depot.versions.revertFolder({ grant, folder: "b/", to, after: undefined, isDryRun: false });
+  const reverted = await service.versions.revertFolder({ grant, folder: "b/", to, after: undefined, isDryRun: false });
   assert.deepEqual([reverted.reverted, reverted.removed, reverted.lost], [["b/a"], ["b/c"], []]);
   assert.ok((await cluster.retrieve(1, "b/a")).equals(bytes));
 });
@@ -81,18 +81,18 @@ test("Move of an S3 version: conditions hold when it is decided, and a refusal l
   const preconditions = { ifMatch: { type: "tags", tags: [recordTag(version)] }, ifNoneMatch: undefined } as const;
   await assert.rejects(move("b/a", "b/c", { preconditions }), { code: "precondition-failed" });
   duringCopy(() => put("b/c", Buffer.from("other")));
-  await assert.rejects(move("b/a", "b/c", { replacesNone: true }), { code: "precondition-failed" });
+  await assert.rejects(move("b/a", "b/c", { noOverwrite: true }), { code: "precondition-failed" });
   const texts = await Promise.all(["b/a", "b/c"].map(async (name) => String(await cluster.retrieve(1, name))));
   assert.deepEqual([texts, await cluster.blobCount()], [["new", "other"], 9]);
 });
 
 test("Move of an S3 version: a node that has not seen versioning enabled copies all the same", async (t) => {
-  const { cluster, depot, grant, put, move, blobsOf } = await start(t);
+  const { cluster, service, grant, put, move, blobsOf } = await start(t);
   const source = await put("late/a", someBytes(10));
   const { replication } = cluster.node(1);
   const propose = replication.propose.bind(replication);
   const once = async (order: Parameters<typeof propose>[0]) => {
-    await depot.rules.set(grant, "late/", { s3Versions: "enabled" });
+    await service.rules.set(grant, "late/", { s3Versions: "enabled" });
     return await propose(order);
   };
   t.mock.method(replication, "propose", once, { times: 1 });
@@ -115,33 +115,33 @@ test("Move of an S3 version: the coordinator sends the bytes where holders canno
 });
 
 test("Move of an S3 version: a repeated request counts once, alone and among many", async (t) => {
-  const { cluster, depot, grant, put, move, blobsOf } = await start(t);
-  const commands = () => new RequestCommands({ grant, name: parseFileName("b/a"), verb: "edit", key: "k" });
+  const { cluster, service, grant, put, move, blobsOf } = await start(t);
+  const commands = () => new RequestIdempotency({ grant, name: parseFileName("b/a"), operation: "edit", key: "k" });
   const many = () =>
-    depot.changeMany({ grant, commands: new ManyCommands({ grant, key: "k" }) }, [
+    service.changeBatch({ grant, idempotency: new BatchIdempotency({ grant, key: "k" }) }, [
       { type: "edit", ...names("b/x", "b/y") },
     ]);
   for (const at of [0, 2]) {
     for (const name of ["b/a", "b/x"]) await put(name, someBytes(10 + at));
-    assert.equal((await move("b/a", "b/c", { commands: commands() }, at)).blob.sizeBytes, 10);
-    assert.ok((await many()).every((result) => "answer" in result));
+    assert.equal((await move("b/a", "b/c", { idempotency: commands() }, at)).blob.sizeBytes, 10);
+    assert.ok((await many()).every((result) => "value" in result));
   }
   for (const name of ["b/a", "b/x"]) assert.equal((await cluster.record(0, name)).blob.sizeBytes, 12);
   for (const name of ["b/c", "b/y"]) assert.equal((await blobsOf(name)).length, 1);
 });
 
 test("Move of an S3 version: quota and locks refuse it and its dry run before a byte is copied", async (t) => {
-  const { cluster, depot, grant, put, move } = await start(t);
+  const { cluster, service, grant, put, move } = await start(t);
   await put("b/a", someBytes(100));
   await cluster.deposit(0, "b/held", someBytes(1), { attributes: { isHeld: true } });
-  await depot.editClient(grant.clientId, { quotaBytes: 150 }, {});
-  const { key, secret } = await depot.addKey(grant, {
+  await service.editClient(grant.clientId, { quotaBytes: 150 }, {});
+  const { key, secret } = await service.addKey(grant, {
     label: undefined,
     can: "write",
     folder: "b/",
     endsAt: undefined,
   });
-  const limited = await depot.authenticate({ clientId: key.keyId, secret });
+  const limited = await service.authenticate({ clientId: key.keyId, secret });
   const refusals = [
     ["b/held", grant, { code: "forbidden" }],
     ["b/a", grant, { code: "not-enough-space", message: /150 bytes/ }],
@@ -149,21 +149,21 @@ test("Move of an S3 version: quota and locks refuse it and its dry run before a 
   ] as const;
   for (const [name, by, refusal] of refusals) {
     await assert.rejects(move(name, "b/c", { grant: by }), refusal);
-    await assert.rejects(depot.planEdit({ grant: by, ...names(name, "b/c") }), refusal);
+    await assert.rejects(service.planEdit({ grant: by, ...names(name, "b/c") }), refusal);
   }
   assert.ok(cluster.calls.every(({ type }) => type !== "copy"));
 });
 
 test("Move of S3 versions: many share an entry of the log, of a limited number of copies", async (t) => {
-  const { depot, grant } = await start(t);
+  const { service, grant } = await start(t);
   const moves = Array.from({ length: 70 }, (_, at) => ({ type: "edit", ...names(`b/${at}`, `b/to/${at}`) }) as const);
-  await depot.depositMany(
+  await service.depositBatch(
     { grant },
-    moves.map(({ name }) => ({ name, bytes: Buffer.from(name), terms: {}, preconditions: noPreconditions })),
+    moves.map(({ name }) => ({ name, bytes: Buffer.from(name), metadata: {}, preconditions: noPreconditions })),
   );
-  const results = await depot.changeMany({ grant }, moves);
+  const results = await service.changeBatch({ grant }, moves);
   const versions = results.map(
-    (result) => "answer" in result && "record" in result.answer && result.answer.record.version,
+    (result) => "value" in result && "record" in result.value && result.value.record.version,
   );
   assert.deepEqual(
     [...Map.groupBy(versions, (version) => version).values()].map(({ length }) => length),

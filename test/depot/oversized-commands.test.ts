@@ -13,22 +13,22 @@ const removal = (name: string, tags: readonly string[] | undefined) =>
 
 test("Oversized commands: a change that the log cannot hold is refused, and the rest of its batch is applied", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   const { grant } = cluster;
   const files = ["a", "b", "c"].map((name) => ({
     name: parseFileName(name),
     bytes: Buffer.from(name),
-    terms: { replicas: 1 },
+    metadata: { replicas: 1 },
     preconditions: noPreconditions,
   }));
-  await depot.depositMany({ grant }, files);
-  const results = await depot.changeMany({ grant }, [
+  await service.depositBatch({ grant }, files);
+  const results = await service.changeBatch({ grant }, [
     removal("a", ["x".repeat(20_000)]),
     removal("b", undefined),
     removal("c", Array(1200).fill("x".repeat(1000))),
   ]);
   assert.deepEqual(
-    results.map((result) => ("answer" in result ? result.answer.type : result.refusal.code)),
+    results.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
     ["invalid-request", "removed", "invalid-request"],
   );
 });
@@ -36,7 +36,7 @@ test("Oversized commands: a change that the log cannot hold is refused, and the 
 test("Oversized commands: large changes that fit one by one are spread over several entries", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
   const changes = ["a", "b", "c", "d"].map((name) => removal(name, Array(400).fill("x".repeat(1000))));
-  const results = await cluster.node(0).depot.changeMany({ grant: cluster.grant }, changes);
+  const results = await cluster.node(0).service.changeBatch({ grant: cluster.grant }, changes);
   assert.deepEqual(
     results.map((result) => "refusal" in result && result.refusal.code),
     Array(4).fill("file-not-found"),
@@ -47,7 +47,7 @@ const lifecycle = "x".repeat(maxLifecycleLength);
 
 test("Oversized commands: the rules of one bucket have a limit, and those of all buckets have none", async () => {
   const cluster = await DepotCluster.start({ nodes: 1 });
-  const { rules } = cluster.node(0).depot;
+  const { rules } = cluster.node(0).service;
   const replace = (bucket: string, count: number) =>
     rules.replace(cluster.grant, bucket, () =>
       Array.from({ length: count }, (_, at) => ({ folder: `${bucket}${100 + at}/`, lifecycle })),
@@ -62,7 +62,7 @@ test("Oversized commands: the rules of one bucket have a limit, and those of all
 
 test("Oversized commands: at level 3, rules beyond a client's limit are refused, and fewer are accepted again", async () => {
   const cluster = await DepotCluster.start({ nodes: 1, level: 3 });
-  const { rules } = cluster.node(0).depot;
+  const { rules } = cluster.node(0).service;
   const add = (folder: string) => rules.replace(cluster.grant, folder, () => [{ folder, lifecycle }]);
   for (let at = 0; at < 15; at++) await add(`b${at}/`);
   await assert.rejects(add("more/"), { code: "limit-reached", message: /rules of all folders/ });

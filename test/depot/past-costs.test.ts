@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { NodeId, ReplicaCount } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Command } from "../../node/catalog/types.ts";
-import { FormerEnds } from "../../node/upkeep/leader/former-ends.ts";
-import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { VersionExpiry } from "../../node/upkeep/leader/former-ends.ts";
+import { LifecycleScanner } from "../../node/upkeep/leader/rule-walk.ts";
 import { deposit, n1, remove } from "../catalog/fixture.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 import { examples } from "../support/long-form.ts";
@@ -30,8 +30,8 @@ class Past {
 
   static async start(): Promise<Past> {
     const cluster = await DepotCluster.start({ nodes: 1 });
-    await cluster.node(0).depot.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
-    await cluster.node(0).depot.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
+    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
+    await cluster.node(0).service.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
     for (const name of [replaced, `${folder}2`, `${folder}z/3`, versioned])
       await cluster.deposit(0, name, Buffer.from(name));
     return new Past(cluster);
@@ -48,13 +48,17 @@ class Past {
 
   /** What each request or round reads of the catalog: rows, and calls of `get`. */
   async costs(): Promise<{ readonly ofFiles: Costs; readonly ofPast: Costs }> {
-    const { depot, replication } = this.cluster.node(0);
+    const { service, replication } = this.cluster.node(0);
     const { grant, clock } = this.cluster;
     const { catalog } = replication;
     const page = { grant, prefix: "", delimiter: undefined, after: undefined, limit: 10 };
-    const heard = (node: NodeId) => ({ status: nodeStatus(node, { freeBytes: 1e9 }), lastSeenWallMs: 0, alive: true });
-    const leader = { group: replication, heard, limits: { minFreeBytes: 0 }, clock };
-    const rounds = async (walk: RuleWalk | FormerEnds) => {
+    const gossipOf = (node: NodeId) => ({
+      status: nodeStatus(node, { freeBytes: 1e9 }),
+      lastSeenWallMs: 0,
+      alive: true,
+    });
+    const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
+    const rounds = async (walk: LifecycleScanner | VersionExpiry) => {
       while (await walk.step());
     };
     const name = parseFileName(`${folder}new`);
@@ -69,27 +73,28 @@ class Past {
     };
     return {
       ofFiles: await measured({
-        "a list": () => depot.list(page),
-        "a list of folders": () => depot.list({ ...page, delimiter: "/" }),
-        "a list of a bucket": () => depot.list({ ...page, prefix: folder, delimiter: "/", after: folder }),
-        "a search": () => depot.list({ ...page, search: "2" } as typeof page),
-        "the sizes of folders": () => depot.usage({ ...page, delimiter: "/" }),
-        "an account": () => depot.account(grant),
+        "a list": () => service.list(page),
+        "a list of folders": () => service.list({ ...page, delimiter: "/" }),
+        "a list of a bucket": () => service.list({ ...page, prefix: folder, delimiter: "/", after: folder }),
+        "a search": () => service.list({ ...page, search: "2" } as typeof page),
+        "the sizes of folders": () => service.usage({ ...page, delimiter: "/" }),
+        "an account": () => service.account(grant),
         "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),
-        "a removal": () => depot.remove(name, { grant, ...noPreconditions }),
-        "a round of the rules": () => rounds(new RuleWalk(leader)),
+        "a removal": () => service.remove(name, { grant, ...noPreconditions }),
+        "a round of the rules": () => rounds(new LifecycleScanner(leader)),
       }),
       ofPast: await measured({
         "a page of the history of a name": () =>
-          depot.versions.list({ ...page, of: { name: parseFileName(replaced) }, onlyRemoved: false }),
-        "a page of former versions": () => depot.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: false }),
-        "a page of deleted files": () => depot.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: true }),
+          service.versions.list({ ...page, of: { name: parseFileName(replaced) }, onlyRemoved: false }),
+        "a page of former versions": () =>
+          service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: false }),
+        "a page of deleted files": () => service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: true }),
         "another content of a name": () => this.#put(replaced),
-        "a page of S3's versions": () => depot.versions.s3.list({ ...page, prefix: bucket }),
-        "S3's versions by folders": () => depot.versions.s3.list({ ...page, delimiter: "/" }),
-        "a delete marker of S3": () => depot.versions.s3.marker(grant, parseFileName(versioned)),
+        "a page of S3's versions": () => service.versions.s3.list({ ...page, prefix: bucket }),
+        "S3's versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
+        "a delete marker of S3": () => service.versions.s3.marker(grant, parseFileName(versioned)),
         "another version of S3": () => this.#put(versioned),
-        "a round that ends no version": () => rounds(new FormerEnds(leader)),
+        "a round that ends no version": () => rounds(new VersionExpiry(leader)),
       }),
     };
   }

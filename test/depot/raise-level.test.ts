@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
 import { raiseLevel } from "../../node/depot/members.ts";
-import type { DepotOptions } from "../../node/depot/options.ts";
+import type { ServiceOptions } from "../../node/depot/options.ts";
 import { groupOf } from "../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../support/in-process-log.ts";
 import { nodeStatus } from "../support/node-status.ts";
@@ -16,7 +16,7 @@ test("An operator raises the level as soon as every node can follow, and is told
     const build = { version: "1.0.0", level: node === "n2" ? last : currentLevel };
     return { status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: node !== "n2" };
   };
-  const options = { replication, gossip: { of } } as unknown as DepotOptions;
+  const options = { replication, gossip: { of } } as unknown as ServiceOptions;
   await assert.rejects(raiseLevel(options), /the group stays at level 1, because n2 can follow no other/);
   last = currentLevel;
   assert.deepEqual(await raiseLevel(options), { level: currentLevel });

@@ -2,52 +2,52 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { newBlobId, type Sha256 } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { keepingSmall, RecentBlobs } from "../../node/depot/recent-blobs.ts";
+import { BlobCache, withBlobCache } from "../../node/depot/recent-blobs.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 import { sha256Of } from "../support/sha256.ts";
 
 describe("Recent blobs", () => {
   test("hands out what was kept, however the buffer it came in goes on to be used", () => {
-    const recent = new RecentBlobs(1 << 20);
+    const recent = new BlobCache(1 << 20);
     const [blobId, buffer] = [newBlobId(), someBytes(1000)];
     const bytes = Buffer.from(buffer);
-    recent.keep(blobId, buffer);
+    recent.put(blobId, buffer);
     buffer.fill(0);
-    assert.ok(bytes.equals(recent.find(blobId) ?? Buffer.alloc(0)));
-    assert.equal(recent.find(newBlobId()), undefined);
+    assert.ok(bytes.equals(recent.get(blobId) ?? Buffer.alloc(0)));
+    assert.equal(recent.get(newBlobId()), undefined);
   });
 
   test("bytes that changed in memory are not handed out, and forgotten", () => {
-    const recent = new RecentBlobs(1 << 20);
+    const recent = new BlobCache(1 << 20);
     const blobId = newBlobId();
-    recent.keep(blobId, someBytes(1000));
-    const kept = recent.find(blobId) ?? assert.fail("not kept");
+    recent.put(blobId, someBytes(1000));
+    const kept = recent.get(blobId) ?? assert.fail("not kept");
     kept[500] = (kept[500] ?? 0) ^ 1;
-    assert.equal(recent.find(blobId), undefined);
-    recent.keep(blobId, someBytes(1000));
-    assert.notEqual(recent.find(blobId), undefined);
+    assert.equal(recent.get(blobId), undefined);
+    recent.put(blobId, someBytes(1000));
+    assert.notEqual(recent.get(blobId), undefined);
   });
 
   test("holds no more than it may, and what is asked for again and again stays", () => {
-    const recent = new RecentBlobs(100_000);
+    const recent = new BlobCache(100_000);
     const hot = newBlobId();
-    recent.keep(hot, someBytes(1000));
+    recent.put(hot, someBytes(1000));
     const others = Array.from({ length: 500 }, () => newBlobId());
     for (const blobId of others) {
-      recent.keep(blobId, someBytes(1000));
-      assert.notEqual(recent.find(hot), undefined);
+      recent.put(blobId, someBytes(1000));
+      assert.notEqual(recent.get(hot), undefined);
     }
-    const kept = others.filter((blobId) => recent.find(blobId) !== undefined).length;
+    const kept = others.filter((blobId) => recent.get(blobId) !== undefined).length;
     assert.ok(kept > 20 && kept * 1000 <= 100_000, `${kept} kept`);
   });
 
   test("large blobs are not kept, and with no memory given nothing is", () => {
     const blobId = newBlobId();
-    const large = new RecentBlobs(1 << 30);
-    large.keep(blobId, Buffer.alloc(65_537));
-    const none = new RecentBlobs(0);
-    none.keep(blobId, Buffer.alloc(1));
-    assert.deepEqual([large.find(blobId), none.find(blobId)], [undefined, undefined]);
+    const large = new BlobCache(1 << 30);
+    large.put(blobId, Buffer.alloc(65_537));
+    const none = new BlobCache(0);
+    none.put(blobId, Buffer.alloc(1));
+    assert.deepEqual([large.get(blobId), none.get(blobId)], [undefined, undefined]);
   });
 });
 
@@ -75,16 +75,16 @@ describe("A door with memory", () => {
 
   test("what a peer stores here is read from no disk either, unless it was refused", async () => {
     await start();
-    const { depot } = cluster.node(1);
+    const { service } = cluster.node(1);
     const [good, bad] = [someBytes(1000), someBytes(1000)];
     const small = (bytes: Buffer, sha256: string) => ({
-      facts: { blobId: newBlobId(), sizeBytes: bytes.length, sha256: sha256 as Sha256 },
+      info: { blobId: newBlobId(), sizeBytes: bytes.length, sha256: sha256 as Sha256 },
       bytes,
     });
     const blobs = [small(good, sha256Of(good)), small(bad, sha256Of(good))];
-    const recent = new RecentBlobs(1 << 20);
-    await keepingSmall(depot.forPeers, recent).storeSmall(blobs);
-    const kept = blobs.map(({ facts }) => recent.find(facts.blobId));
+    const recent = new BlobCache(1 << 20);
+    await withBlobCache(service.peerHolder, recent).storeSmall(blobs);
+    const kept = blobs.map(({ info }) => recent.get(info.blobId));
     assert.deepEqual(kept, [good, undefined]);
   });
 
@@ -95,7 +95,7 @@ describe("A door with memory", () => {
     for (const at of [0, 1, 2]) await cluster.retrieve(at, "small");
     await cluster.deposit(1, "small", bytes, { replicas: 3 });
     for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "small")).equals(bytes));
-    await cluster.node(2).depot.remove(parseFileName("small"), { ...noPreconditions, grant: cluster.grant });
+    await cluster.node(2).service.remove(parseFileName("small"), { ...noPreconditions, grant: cluster.grant });
     for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "small"), { code: "file-not-found" });
   });
 

@@ -8,8 +8,8 @@ import { sha256Of } from "../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
   for (const replicas of [1, 2])
-    for (const bodyAwaited of [false, true])
-      test(`Deposit: ${sizeBytes} B sent again after all ${replicas} holders died are kept before the answer${bodyAwaited ? ", though only their digest came first" : ""}`, async () => {
+    for (const expectsContinue of [false, true])
+      test(`Deposit: ${sizeBytes} B sent again after all ${replicas} holders died are kept before the answer${expectsContinue ? ", though only their digest came first" : ""}`, async () => {
         const cluster = await DepotCluster.start({ nodes: 5 });
         const bytes = someBytes(sizeBytes);
         const { record } = await cluster.deposit(0, "again", bytes, { replicas });
@@ -18,7 +18,7 @@ for (const sizeBytes of [1000, 400_000])
         const door = [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no door");
         await assert.rejects(cluster.retrieve(door, "again"), { code: "not-enough-nodes" });
         const declaredSha256 = sha256Of(bytes);
-        const answer = await cluster.deposit(door, "again", bytes, { replicas, bodyAwaited, declaredSha256 });
+        const answer = await cluster.deposit(door, "again", bytes, { replicas, expectsContinue, declaredSha256 });
         assert.equal(answer.outcome, "unchanged");
         assert.equal(answer.record.version, record.version);
         assert.ok((await cluster.retrieve(door, "again")).equals(bytes));
@@ -70,8 +70,8 @@ test("Deposit: identical bytes that a holder has are neither asked for nor store
     const { record } = await cluster.deposit(0, `f${sizeBytes}`, bytes, { replicas: 1 });
     const declaredSha256 = sha256Of(bytes);
     for (const at of [0, 1, 2]) {
-      const wantBody = () => assert.fail("the body was asked for");
-      const awaited = { bodyAwaited: true, declaredSha256, wantBody };
+      const requestBody = () => assert.fail("the body was asked for");
+      const awaited = { expectsContinue: true, declaredSha256, requestBody };
       const answer = await cluster.deposit(at, `f${sizeBytes}`, bytes, awaited);
       assert.equal(answer.outcome, "unchanged");
       assert.deepEqual(answer.record, record);
@@ -88,8 +88,8 @@ test("Deposit: what is said of a file is asked for once, also where the deposit 
   // The first order is refused as if the stored bytes had just been lost.
   replication.interfere = (_, order) => (++orders === 1 ? { type: "bytes-needed" } : order());
   const sum = createHash("md5").update(bytes);
-  const found = () => ({ s3Tag: sum.digest("hex") });
-  const { record } = await cluster.deposit(0, "summed", bytes, { found });
+  const computedAttributes = () => ({ s3Tag: sum.digest("hex") });
+  const { record } = await cluster.deposit(0, "summed", bytes, { computedAttributes });
   assert.equal(orders, 2);
   assert.equal(record.attributes?.s3Tag, createHash("md5").update(bytes).digest("hex"));
 });

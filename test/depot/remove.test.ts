@@ -8,16 +8,16 @@ const cluster = await DepotCluster.start({ nodes: 3 });
 
 test("Remove: a removed file is gone on every node", async () => {
   await cluster.deposit(0, "gone", someBytes(100));
-  await cluster.node(2).depot.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.node(2).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
   for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "gone"), { code: "file-not-found" });
 });
 
 test("Remove: another client's file of that name stays", async () => {
   await cluster.deposit(0, "shared-name", someBytes(100));
-  const { client } = await cluster.node(0).depot.registerClient(undefined);
+  const { client } = await cluster.node(0).service.registerClient(undefined);
   const removal = cluster
     .node(0)
-    .depot.remove(parseFileName("shared-name"), { ...noPreconditions, grant: grantTo(client) });
+    .service.remove(parseFileName("shared-name"), { ...noPreconditions, grant: grantTo(client) });
   await assert.rejects(removal, { code: "file-not-found" });
   await cluster.retrieve(0, "shared-name");
 });
@@ -25,6 +25,6 @@ test("Remove: another client's file of that name stays", async () => {
 test("Remove: a name that the group cannot have yet is not there", async () => {
   const old = await DepotCluster.start({ nodes: 1, level: 2 });
   const name = parseFileName("Icon\r");
-  const removal = old.node(0).depot.remove(name, { ...noPreconditions, grant: old.grant });
+  const removal = old.node(0).service.remove(name, { ...noPreconditions, grant: old.grant });
   await assert.rejects(removal, { code: "file-not-found" });
 });

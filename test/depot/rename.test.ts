@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 
 const cluster = await DepotCluster.start({ nodes: 4, reconciling: true });
@@ -12,13 +12,21 @@ function rename(
   more: { readonly key?: string; readonly replicas?: number } = {},
   door = 1,
 ) {
-  const { key, ...terms } = more;
+  const { key, ...metadata } = more;
   const request = { grant: cluster.grant, name: parseFileName(name) };
-  const commands =
-    key === undefined ? undefined : new RequestCommands({ ...request, verb: "edit", key, said: newName });
+  const idempotency =
+    key === undefined
+      ? undefined
+      : new RequestIdempotency({ ...request, operation: "edit", key, fingerprint: newName });
   return cluster
     .node(door)
-    .depot.edit({ ...request, terms, newName: parseFileName(newName), preconditions: noPreconditions, commands });
+    .service.edit({
+      ...request,
+      metadata,
+      newName: parseFileName(newName),
+      preconditions: noPreconditions,
+      idempotency,
+    });
 }
 
 test("Rename: the same replicas are read under the new name, and those under way arrive there", async () => {
@@ -44,10 +52,10 @@ test("Rename: replicas that are to go from a renamed file go, and the others sta
 test("Rename: a plan is refused like the rename itself where a file is in the way", async () => {
   for (const name of ["from", "taken"]) await cluster.deposit(0, name, someBytes(10), { replicas: 2 });
   const [name, newName] = [parseFileName("from"), parseFileName("taken")];
-  const request = { grant: cluster.grant, name, newName, terms: {}, preconditions: noPreconditions };
-  const { depot } = cluster.node(0);
-  assert.equal((await depot.planEdit(request)).bytesToCopy, 0);
-  await assert.rejects(depot.planEdit({ ...request, replacesNone: true }), { code: "precondition-failed" });
+  const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
+  const { service } = cluster.node(0);
+  assert.equal((await service.planEdit(request)).bytesToCopy, 0);
+  await assert.rejects(service.planEdit({ ...request, noOverwrite: true }), { code: "precondition-failed" });
 });
 
 test("Rename: a repeated request counts once, whatever stands under the names by then", async () => {

@@ -5,7 +5,7 @@ import { logIndex } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Preconditions } from "../../node/catalog/types.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import { type RepeatedRequest, RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency, type RequestIdentity } from "../../node/depot/request-commands.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 import { nextPosition } from "../support/report-positions.ts";
@@ -17,8 +17,8 @@ const cluster = await DepotCluster.start({ nodes: 3 });
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
 /** As the door makes them of `Idempotency-Key`, for each time that it comes. */
-function commands(name: string, verb: RepeatedRequest["verb"], key: string, grant: Grant = cluster.grant) {
-  return new RequestCommands({ grant, name: parseFileName(name), verb, key });
+function commands(name: string, operation: RequestIdentity["operation"], key: string, grant: Grant = cluster.grant) {
+  return new RequestIdempotency({ grant, name: parseFileName(name), operation, key });
 }
 
 function deposit(
@@ -28,21 +28,21 @@ function deposit(
   key: string,
   preconditions: Preconditions = noPreconditions,
 ) {
-  return cluster.deposit(at, name, bytes, { commands: commands(name, "deposit", key), preconditions });
+  return cluster.deposit(at, name, bytes, { idempotency: commands(name, "deposit", key), preconditions });
 }
 
 function remove(at: number, name: string, key: string, preconditions: Preconditions = noPreconditions) {
-  const terms = { ...preconditions, commands: commands(name, "remove", key) };
-  return cluster.node(at).depot.remove(parseFileName(name), { ...terms, grant: cluster.grant });
+  const terms = { ...preconditions, idempotency: commands(name, "remove", key) };
+  return cluster.node(at).service.remove(parseFileName(name), { ...terms, grant: cluster.grant });
 }
 
 function edit(at: number, name: string, key: string, replicas: number) {
-  return cluster.node(at).depot.edit({
+  return cluster.node(at).service.edit({
     grant: cluster.grant,
     name: parseFileName(name),
-    terms: { replicas },
+    metadata: { replicas },
     preconditions: noPreconditions,
-    commands: commands(name, "edit", key),
+    idempotency: commands(name, "edit", key),
   });
 }
 
@@ -66,7 +66,7 @@ for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
   test(`Repeated: other bytes than those of a ${size} deposit are refused, though neither size nor digest is declared`, async () => {
     const [name, key] = [`${size}/undeclared`, randomUUID()];
     await deposit(0, name, someBytes(sizeBytes), key);
-    const other = { declaredBytes: undefined, commands: commands(name, "deposit", key) };
+    const other = { declaredBytes: undefined, idempotency: commands(name, "deposit", key) };
     await assert.rejects(cluster.deposit(1, name, someBytes(sizeBytes + 1), other), { code: "digest-mismatch" });
   });
 }
@@ -75,7 +75,7 @@ test("Repeated: a changed count is answered as the first time, also where it was
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   await cluster.deposit(0, "counted", bytes);
   const recount = (at: number) =>
-    cluster.deposit(at, "counted", bytes, { replicas: 3, commands: commands("counted", "deposit", key) });
+    cluster.deposit(at, "counted", bytes, { replicas: 3, idempotency: commands("counted", "deposit", key) });
   const first = await recount(0);
   const { version } = await cluster.recount("counted", 1);
   const again = await recount(1);
@@ -127,9 +127,9 @@ test("Repeated: a key that comes with other bytes is refused, and is free for ot
   await deposit(0, "keyed", Buffer.from("bytes"), key);
   await assert.rejects(deposit(1, "keyed", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
   assert.equal((await deposit(1, "another", Buffer.from("bytes"), key)).outcome, "created");
-  const { client } = await cluster.node(0).depot.registerClient("another");
+  const { client } = await cluster.node(0).service.registerClient("another");
   const grant = grantTo(client);
-  const theirs = { grant, commands: commands("keyed", "deposit", key, grant) };
+  const theirs = { grant, idempotency: commands("keyed", "deposit", key, grant) };
   assert.equal((await cluster.deposit(1, "keyed", Buffer.from("theirs"), theirs)).outcome, "created");
   await remove(1, "keyed", key);
   await assert.rejects(cluster.record(0, "keyed"), { code: "file-not-found" });
@@ -140,7 +140,7 @@ test("Repeated: a key that comes with another count or type is refused, and one 
   const chosen = { replicas: 2, contentType: "text/markdown" };
   const key = randomUUID();
   const send = (at: number, terms: { readonly replicas?: number; readonly contentType?: string }) =>
-    cluster.deposit(at, name, bytes, { ...terms, commands: commands(name, "deposit", key) });
+    cluster.deposit(at, name, bytes, { ...terms, idempotency: commands(name, "deposit", key) });
   const first = await send(0, chosen);
   for (const other of [{ replicas: 3 }, { contentType: "text/plain" }, { ...chosen, replicas: 1 }])
     await assert.rejects(send(1, other), { code: "precondition-failed", message: /another count or type/ });
@@ -168,12 +168,12 @@ for (const sizeBytes of [10, 200_000])
     const own = await DepotCluster.start({ nodes: 3 });
     const [key, bytes] = [randomUUID(), someBytes(sizeBytes)];
     const send = (at: number) => {
-      const again = { commands: commands("lost", "deposit", key, own.grant), preconditions: createOnly };
+      const again = { idempotency: commands("lost", "deposit", key, own.grant), preconditions: createOnly };
       return own.deposit(at, "lost", bytes, { ...again, replicas: 1, contentType: "text/x-first" });
     };
     const { record } = await send(0);
     const edited = { grant: own.grant, name: record.name, preconditions: noPreconditions };
-    await own.node(0).depot.edit({ ...edited, terms: { contentType: "text/x-edited" } });
+    await own.node(0).service.edit({ ...edited, metadata: { contentType: "text/x-edited" } });
     const holder = own.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     own.takeDown(holder);
     const door = (holder + 1) % 3;
@@ -192,7 +192,7 @@ for (const sizeBytes of [10, 200_000])
     const send = (at: number) =>
       own.deposit(at, "lost", someBytes(sizeBytes), {
         replicas: 1,
-        commands: commands("lost", "deposit", key, own.grant),
+        idempotency: commands("lost", "deposit", key, own.grant),
       });
     const { record } = await send(0);
     own.takeDown(0);
@@ -206,7 +206,7 @@ for (const sizeBytes of [10, 200_000])
 test("Repeated: a deposit whose file is replaced while its lost bytes come back is answered as the first time", async () => {
   const own = await DepotCluster.start({ nodes: 3 });
   const [key, bytes] = [randomUUID(), someBytes(200_000)];
-  const asked = () => ({ replicas: 1, commands: commands("lost", "deposit", key, own.grant) });
+  const asked = () => ({ replicas: 1, idempotency: commands("lost", "deposit", key, own.grant) });
   const first = await own.deposit(0, "lost", bytes, asked());
   own.takeDown(0);
   async function* body() {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import type { UploadId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { type SecretMark, secretMark } from "../../node/catalog/secret-mark.ts";
+import { type SecretFingerprint, secretFingerprint } from "../../node/catalog/secret-mark.ts";
 import { readClient } from "../../node/catalog/tables.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import { chunksOf, DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
@@ -13,19 +13,19 @@ afterEach(() => {
   for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
 });
 
-function markNow(): SecretMark {
+function markNow(): SecretFingerprint {
   const client = readClient(cluster.node(0).replication.catalog, cluster.client);
   assert.ok(client);
-  return secretMark(client.secretHash);
+  return secretFingerprint(client.secretHash);
 }
 
 /** The mark of the secret that is replaced when the next command is already on its way into the log. */
-function replacedOnTheWay(): SecretMark {
+function replacedOnTheWay(): SecretFingerprint {
   const mark = markNow();
   const { replication } = cluster.node(0);
   replication.interfere = async (_, order) => {
     replication.interfere = (_command, next) => next();
-    await cluster.node(1).depot.rotateSecret(cluster.grant);
+    await cluster.node(1).service.rotateSecret(cluster.grant);
     return order();
   };
   return mark;
@@ -40,14 +40,14 @@ const name = parseFileName("file");
 const refused = { code: "unauthenticated", message: "give the id and the secret of a registered client" };
 
 test("Secrets: what was begun with a secret that is replaced before the order is refused by the log", async () => {
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   await cluster.deposit(0, name, someBytes(10));
-  const { blob } = await depot.record(cluster.grant, name);
+  const { blob } = await service.record(cluster.grant, name);
   await assert.rejects(cluster.deposit(0, name, someBytes(20), { grant: grantReplacedOnTheWay() }), refused);
-  const edit = { name, terms: { replicas: 3 }, preconditions: noPreconditions };
-  await assert.rejects(depot.edit({ ...edit, grant: grantReplacedOnTheWay() }), refused);
-  await assert.rejects(depot.remove(name, { ...noPreconditions, grant: grantReplacedOnTheWay() }), refused);
-  assert.deepEqual((await depot.record(cluster.grant, name)).blob, blob);
+  const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
+  await assert.rejects(service.edit({ ...edit, grant: grantReplacedOnTheWay() }), refused);
+  await assert.rejects(service.remove(name, { ...noPreconditions, grant: grantReplacedOnTheWay() }), refused);
+  assert.deepEqual((await service.record(cluster.grant, name)).blob, blob);
 });
 
 test("Secrets: an upload whose last byte came with a replaced secret goes on with the new one, at any door", async () => {
@@ -59,7 +59,7 @@ test("Secrets: an upload whose last byte came with a replaced secret goes on wit
   const key = { clientId: cluster.client, uploadId: uploadId as UploadId };
   const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), provenBy: replacedOnTheWay() };
   await assert.rejects(uploads.append(key, part), refused);
-  const { offset } = await uploads.look(key);
+  const { offset } = await uploads.status(key);
   const rest = { offset, checksum: undefined, bytes: chunksOf(bytes.subarray(offset)) };
   const { end } = await uploads.append(key, { ...rest, provenBy: markNow() });
   assert.equal(end?.type, "deposited");

@@ -2,18 +2,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Command } from "../../node/catalog/types.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import { ann, deposit, ifMatch, n1, n2, refusal, TestCatalog } from "../catalog/fixture.ts";
 import { grantTo } from "../support/grants.ts";
 
 test("Repeated: a deposit that was carried out stays so, though its lost bytes could not be brought back", () => {
   const catalog = new TestCatalog();
   const asked = () =>
-    new RequestCommands({ grant: grantTo({ clientId: ann }), name: parseFileName("a"), verb: "deposit", key: "k" });
+    new RequestIdempotency({
+      grant: grantTo({ clientId: ann }),
+      name: parseFileName("a"),
+      operation: "deposit",
+      key: "k",
+    });
   const first = asked();
   const order = (command: Command) => {
     const [result] = catalog.applyEntries([
-      catalog.entry({ ...command, keepsAnswer: true } as Command, first.next()),
+      catalog.entry({ ...command, storesResponse: true } as Command, first.next()),
     ]).results;
     assert.ok(result);
     return result.outcome;
@@ -23,7 +28,7 @@ test("Repeated: a deposit that was carried out stays so, though its lost bytes c
   const isOver = order(deposit("one", 3, [n1, n2], { preconditions: ifMatch('"one"') }));
   assert.equal(refusal(isOver), "precondition-failed");
 
-  const former = asked().former(catalog);
+  const former = asked().storedResponse(catalog);
   assert.ok(former?.type === "deposited");
   assert.equal(former.how, "created");
 });

@@ -105,7 +105,7 @@ test("Retrieve: with every holder out of reach there is not one byte but not-eno
 
 test("Retrieve: with every holder breaking off the iteration fails after the bytes that were good", async () => {
   for (const at of holders) cluster.breaksReadsAt.set(cluster.node(at).id, 1_000_000);
-  const retrieval = await cluster.node(outsider).depot.retrieve(cluster.grant, parseFileName("file"));
+  const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
   const got: Uint8Array[] = [];
   const reading = (async () => {
     for await (const chunk of retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal))
@@ -117,7 +117,7 @@ test("Retrieve: with every holder breaking off the iteration fails after the byt
 
 test("Retrieve: a reader who goes away ends the read, and no further source is tried", async () => {
   const stop = new AbortController();
-  const retrieval = await cluster.node(outsider).depot.retrieve(cluster.grant, parseFileName("file"));
+  const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
   cluster.calls.length = 0;
   cluster.onCall = ({ to }) => {
     stop.abort();
@@ -171,11 +171,11 @@ test("Retrieve: a file is not called lost while a member that no record names ca
 });
 
 test("Retrieve: a name of another client and one that is not there look the same", async () => {
-  const { client } = await cluster.node(0).depot.registerClient("other");
+  const { client } = await cluster.node(0).service.registerClient("other");
   for (const at of [0, 1]) {
-    const { depot } = cluster.node(at);
-    const foreign = await failure(depot.retrieve(grantTo(client), parseFileName("file")));
-    const missing = await failure(depot.retrieve(grantTo(client), parseFileName("no such file")));
+    const { service } = cluster.node(at);
+    const foreign = await failure(service.retrieve(grantTo(client), parseFileName("file")));
+    const missing = await failure(service.retrieve(grantTo(client), parseFileName("no such file")));
     assert.deepEqual([foreign.code, foreign.message], [missing.code, missing.message]);
     assert.equal(foreign.code, "file-not-found");
   }
@@ -183,7 +183,7 @@ test("Retrieve: a name of another client and one that is not there look the same
 
 test("Retrieve: a reader whose file was replaced and deleted before the first byte is told to ask again", async () => {
   await cluster.deposit(0, "swept", bytes, { replicas: 2 });
-  const retrieval = await cluster.node(0).depot.retrieve(cluster.grant, parseFileName("swept"));
+  const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("swept"));
   await cluster.deposit(0, "swept", someBytes(10));
   for (const { holder } of cluster.nodes) await holder.discard([retrieval.record.blob.blobId]);
   await assert.rejects(collect(retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal)), {

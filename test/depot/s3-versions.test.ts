@@ -4,21 +4,21 @@ import { originOf } from "../../node/catalog/file-changes.ts";
 import type { FileName } from "../../node/catalog/names.ts";
 import type { S3Versions } from "../../node/catalog/rules.ts";
 import type { VersionId } from "../../node/depot/history/version-id.ts";
-import { RequestCommands } from "../../node/depot/request-commands.ts";
+import { RequestIdempotency } from "../../node/depot/request-commands.ts";
 import { DepotCluster, noPreconditions } from "../support/depot-cluster.ts";
 
 const name = (text: string) => text as FileName;
-const hasLeft = () => false;
+const isAborted = () => false;
 
 const cluster = await DepotCluster.start({ nodes: 2 });
 
 async function removeById(file: string, ...ids: readonly VersionId[]): Promise<readonly unknown[]> {
   const removals = ids.map((id) => ({ name: name(file), id }));
-  const refusals = await cluster.node(0).depot.versions.s3.remove({ grant: cluster.grant, hasLeft, removals });
+  const refusals = await cluster.node(0).service.versions.s3.remove({ grant: cluster.grant, isAborted, removals });
   return removals.map((removal) => refusals.get(removal)?.code);
 }
 async function deleted(file: string): Promise<VersionId> {
-  const { marker } = await cluster.node(0).depot.remove(name(file), { grant: cluster.grant, ...noPreconditions });
+  const { marker } = await cluster.node(0).service.remove(name(file), { grant: cluster.grant, ...noPreconditions });
   return { type: "marker", id: marker?.id ?? assert.fail(), position: marker?.position ?? assert.fail() };
 }
 
@@ -26,7 +26,7 @@ async function put(file: string, content: string) {
   return (await cluster.deposit(0, file, Buffer.from(content), { isNewVersion: true })).record;
 }
 async function switchTo(folder: string, s3Versions: S3Versions, keepFormerMs: number | null = 1e12): Promise<void> {
-  await cluster.node(0).depot.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });
+  await cluster.node(0).service.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });
 }
 /** Another client acts while the node reads the former versions of a file. */
 function whileReading(act: () => Promise<unknown>): void {
@@ -41,7 +41,7 @@ function whileReading(act: () => Promise<unknown>): void {
 }
 
 test("S3's versions: a content without an id takes the place of the `null` version at every door, which can be had back", async (t) => {
-  const { rules, versions, remove } = cluster.node(0).depot;
+  const { rules, versions, remove } = cluster.node(0).service;
   const { grant } = cluster;
   const file = name("off/a");
   await rules.set(grant, "", { keepFormerMs: 1e9 });
@@ -56,14 +56,14 @@ test("S3's versions: a content without an id takes the place of the `null` versi
   const asked = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
   const first = (await versions.list(asked)).versions.at(-1)?.record;
   assert.ok(first);
-  await versions.revert({ grant, hasLeft, name: file, version: originOf(first).version });
+  await versions.revert({ grant, isAborted, name: file, version: originOf(first).version });
   assert.equal((await cluster.retrieve(0, file)).toString(), "zero");
 });
 
 test("S3's versions: one that is deleted goes, also where another follows it meanwhile", async () => {
   await put("on/a", "zero");
   await switchTo("on/", "enabled");
-  const { s3 } = cluster.node(0).depot.versions;
+  const { s3 } = cluster.node(0).service.versions;
   const id = { type: "null" } as const;
   whileReading(() => put("on/a", "one"));
   assert.deepEqual(await removeById("on/a", id), [undefined]);
@@ -72,7 +72,7 @@ test("S3's versions: one that is deleted goes, also where another follows it mea
 });
 
 test("S3's versions: a folder that goes back copies them, and keeps the current bytes while versioning is suspended", async () => {
-  const { versions } = cluster.node(0).depot;
+  const { versions } = cluster.node(0).service;
   const { grant } = cluster;
   await switchTo("back/", "enabled");
   const then = await put("back/a", "then");
@@ -80,7 +80,7 @@ test("S3's versions: a folder that goes back copies them, and keeps the current 
   cluster.clock.advance(1000);
   await switchTo("back/", "suspended", null);
   const later = [await put("back/a", "now"), await put("back/b", "now")];
-  const asked = { grant, folder: "back/", to, isDryRun: false, after: undefined, hasLeft };
+  const asked = { grant, folder: "back/", to, isDryRun: false, after: undefined, isAborted };
   const { lost, reverted, removed } = await versions.revertFolder(asked);
   assert.deepEqual({ lost, reverted, removed }, { lost: [], reverted: ["back/a"], removed: ["back/b"] });
   assert.equal((await cluster.retrieve(0, "back/a")).toString(), "then");
@@ -92,7 +92,7 @@ test("S3's versions: a folder that goes back copies them, and keeps the current 
 });
 
 test("S3's versions: a folder that goes back destroys no `null` version by the files that it removes", async () => {
-  const { versions, remove } = cluster.node(0).depot;
+  const { versions, remove } = cluster.node(0).service;
   const { grant } = cluster;
   await put("spared/a", "zero");
   await switchTo("spared/", "enabled");
@@ -102,7 +102,7 @@ test("S3's versions: a folder that goes back destroys no `null` version by the f
   cluster.clock.advance(1000);
   await put("spared/a", "one");
   await switchTo("spared/", "suspended");
-  const asked = { grant, folder: "spared/", to, isDryRun: false, after: undefined, hasLeft };
+  const asked = { grant, folder: "spared/", to, isDryRun: false, after: undefined, isAborted };
   assert.equal((await versions.revertFolder(asked)).removed.length, 1);
   const asHistory = { grant, of: { name: name("spared/a") }, onlyRemoved: false, after: undefined, limit: 9 };
   const kept = (await versions.list(asHistory)).versions.map(({ record }) => record.s3Version);
@@ -119,7 +119,7 @@ test("S3's versions: a delete marker goes alone where another content came and w
   });
   assert.deepEqual(await removeById("between/a", marker), [undefined]);
   await assert.rejects(cluster.retrieve(0, "between/a"), { code: "file-not-found" });
-  assert.equal(await cluster.node(0).depot.versions.s3.find(cluster.grant, name("between/a"), marker), undefined);
+  assert.equal(await cluster.node(0).service.versions.s3.find(cluster.grant, name("between/a"), marker), undefined);
 });
 
 test("S3's versions: many of one name go by one request, in any order, and the newest that is left is current", async () => {
@@ -137,20 +137,20 @@ test("S3's versions: many of one name go by one request, in any order, and the n
 
 test("S3's versions: a repeated deletion leaves what is `null` by now, and says again which version is locked", async () => {
   const { grant } = cluster;
-  const { s3 } = cluster.node(0).depot.versions;
+  const { s3 } = cluster.node(0).service.versions;
   const file = name("some/a");
   await put("some/a", "zero");
   await switchTo("some/", "enabled");
   const { blob } = await put("some/a", "one");
   const locked = { name: file, id: { type: "version", blobId: blob.blobId } } as const;
-  await s3.edit({ grant, hasLeft, ...locked, attributes: { isHeld: true } });
+  await s3.edit({ grant, isAborted, ...locked, attributes: { isHeld: true } });
   await switchTo("some/", "suspended");
   const repeat = async () => {
-    const commands = new RequestCommands({ grant, name: file, verb: "remove", key: "a key" });
+    const idempotency = new RequestIdempotency({ grant, name: file, operation: "remove", key: "a key" });
     const refusals = await s3.remove({
       grant,
-      hasLeft,
-      removals: [{ name: file, id: { type: "null" }, commands }, locked],
+      isAborted,
+      removals: [{ name: file, id: { type: "null" }, idempotency }, locked],
     });
     return [refusals.size, refusals.get(locked)?.code];
   };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { readAccessKey } from "../../node/catalog/access-keys.ts";
 import { readClient } from "../../node/catalog/tables.ts";
 import { SealedSecrets } from "../../node/depot/sealed-secrets.ts";
@@ -8,53 +8,53 @@ import { DepotCluster } from "../support/depot-cluster.ts";
 
 const former = "the former secret of the cluster";
 const next = "the secret of the cluster to come";
-const chance = systemChance;
+const random = systemRandom;
 
 test("Secrets: who signs requests goes on once the cluster's former secret is forgotten", async () => {
   const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
-  const { replication, depot } = cluster.node(0);
-  const { client, secret } = await depot.registerClient("signs");
+  const { replication, service } = cluster.node(0);
+  const { client, secret } = await service.registerClient("signs");
   const { clientId, secretHash } = client;
-  const sealedSecret = await new SealedSecrets({ secret: former, chance }).seal(client, secret);
+  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal(client, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
   const known = () => {
     const now = readClient(replication.catalog, clientId);
     assert.ok(now);
     return now;
   };
-  const lastRound = new SealedSecrets({ secret: next, chance });
+  const lastRound = new SealedSecrets({ secret: next, random });
   assert.equal(await lastRound.open(known()), undefined);
-  depot.start();
+  service.start();
   await cluster.until(async () => (await lastRound.open(known())) === secret, "it is sealed under the new secret");
 });
 
 test("Secrets: so does a further key", async () => {
   const secrets = { clusterSecret: next, otherClusterSecret: former };
   const cluster = await DepotCluster.start({ nodes: 1, ...secrets });
-  const { replication, depot } = cluster.node(0);
+  const { replication, service } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await depot.addKey(cluster.grant, terms);
+  const { key, secret } = await service.addKey(cluster.grant, terms);
   const { keyId: clientId, secretHash } = key;
-  const sealedSecret = await new SealedSecrets({ secret: former, chance }).seal({ clientId }, secret);
+  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal({ clientId }, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
-  const lastRound = new SealedSecrets({ secret: next, chance });
+  const lastRound = new SealedSecrets({ secret: next, random });
   const open = async () => {
     const now = readAccessKey(replication.catalog, clientId);
     return now && (await lastRound.open({ ...now, clientId }));
   };
   assert.equal(await open(), undefined);
-  depot.start();
+  service.start();
   await cluster.until(async () => (await open()) === secret, "it is sealed under the new secret");
 });
 
 test("Secrets: a node without a majority stops at once, though clients' secrets are still to be sealed anew", async () => {
   const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
-  const { replication, depot } = cluster.node(0);
+  const { replication, service } = cluster.node(0);
   const asked = Promise.withResolvers<void>();
   replication.barrier = () => {
     asked.resolve();
     return new Promise(() => undefined);
   };
-  depot.start();
+  service.start();
   await asked.promise;
 });

@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
 import { test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { newClientId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { SealedPlaces, type SealedPlacesOptions } from "../../node/depot/sealed-places.ts";
+import { SealedCursors, type SealedCursorsOptions } from "../../node/depot/sealed-places.ts";
 
 const adminToken = "the token of operators";
 const place = { clientId: newClientId(), name: parseFileName("taxes/2026 #1.pdf") };
 /** As the releases before this one made it. */
 const formerKey = new Uint8Array(hkdfSync("sha256", adminToken, "", "places in lists of files", 32));
 
-function placesOf(more: Partial<SealedPlacesOptions> = {}): SealedPlaces {
+function placesOf(more: Partial<SealedCursorsOptions> = {}): SealedCursors {
   const secrets = { secret: "the secret of the cluster", clusterId: "this group", adminToken };
-  return new SealedPlaces({ ...secrets, level: () => 3, chance: systemChance, ...more });
+  return new SealedCursors({ ...secrets, level: () => 3, random: systemRandom, ...more });
 }
 
 function sealedByFormerRelease(): string {
-  const nonce = systemChance.secret(12);
+  const nonce = systemRandom.secret(12);
   const sealing = createCipheriv("aes-256-gcm", formerKey, nonce);
   const sealed = [sealing.update(place.clientId + place.name, "utf8"), sealing.final()];
   return Buffer.concat([nonce, sealing.getAuthTag(), ...sealed]).toString("base64url");

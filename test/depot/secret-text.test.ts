@@ -1,16 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { newSecret } from "../../node/depot/clients.ts";
-import { addedWith, givenWith, registeredWith, replacedWith } from "../../node/depot/repeated-credentials.ts";
+import {
+  deriveClientCredentials,
+  deriveKeyCredentials,
+  deriveResetSecret,
+  deriveRotatedCredentials,
+} from "../../node/depot/repeated-credentials.ts";
 
 test("Secrets: none begins with a dash, which command lines take for an option", () => {
   // 0xf8 is the first byte that base64url writes with a dash.
-  const secrets = [newSecret({ ...systemChance, secret: (sizeBytes) => Buffer.alloc(sizeBytes, 0xf8) })];
+  const secrets = [newSecret({ ...systemRandom, secret: (sizeBytes) => Buffer.alloc(sizeBytes, 0xf8) })];
   for (let count = 0; count < 500; count++) {
     const key = `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`;
-    const derived = [registeredWith(key), addedWith(key, "id"), replacedWith(key, { clientId: "id", secret: "old" })];
-    secrets.push(...derived.map((each) => each?.secret ?? ""), givenWith(key, "id") ?? "");
+    const derived = [
+      deriveClientCredentials(key),
+      deriveKeyCredentials(key, "id"),
+      deriveRotatedCredentials(key, { clientId: "id", secret: "old" }),
+    ];
+    secrets.push(...derived.map((each) => each?.secret ?? ""), deriveResetSecret(key, "id") ?? "");
   }
   assert.deepEqual(
     secrets.filter((secret) => !/^\w[\w-]{42}$/.test(secret)),

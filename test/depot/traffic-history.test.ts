@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { logIndex, type NodeId, staged } from "../../node/base/ids.ts";
-import { DoorTally, delayAt } from "../../node/depot/door-tally.ts";
+import { latencyAt, RequestLatencies } from "../../node/depot/door-tally.ts";
 import { sampleEveryMs, TrafficHistory } from "../../node/depot/traffic-history.ts";
 import { member } from "../consensus/support/node-disk.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -12,7 +12,7 @@ const nodes = ["n1", "n2"] as NodeId[];
 /** Two doors that are heard of without delay, and the history that one of them keeps. */
 function twoDoors() {
   const clock = new ManualClock();
-  const tallies = new Map(nodes.map((id) => [id, new DoorTally(clock)]));
+  const tallies = new Map(nodes.map((id) => [id, new RequestLatencies(clock)]));
   const history = new TrafficHistory({
     clock,
     replication: {
@@ -46,9 +46,9 @@ describe("traffic", () => {
   test("what all doors answered between two samples is a rate, with the delays of all of them", () => {
     const { clock, history, tally } = twoDoors();
     clock.advance(sampleEveryMs);
-    for (let count = 0; count < 99; count += 1) tally("n1").deposited(4);
-    tally("n2").deposited(400);
-    tally("n2").retrieved(1);
+    for (let count = 0; count < 99; count += 1) tally("n1").recordDeposit(4);
+    tally("n2").recordDeposit(400);
+    tally("n2").recordRetrieval(1);
     clock.advance(sampleEveryMs);
     const [first, second] = history.after(undefined);
     assert.deepEqual(first?.deposits, { perSecond: 0, medianMs: undefined, p99Ms: undefined });
@@ -62,25 +62,25 @@ describe("traffic", () => {
 
   test("a node that started anew counts from nothing, which is no negative rate", () => {
     const { clock, history, tallies, tally } = twoDoors();
-    tally("n2").deposited(1);
+    tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     const young = new ManualClock();
-    tallies.set(nodes[1] as NodeId, new DoorTally({ monotonicMs: () => young.monotonicMs() - 999_000 }));
-    tally("n2").deposited(1);
+    tallies.set(nodes[1] as NodeId, new RequestLatencies({ monotonicMs: () => young.monotonicMs() - 999_000 }));
+    tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     assert.equal(history.after(undefined)[1]?.deposits.perSecond, 0);
     young.advance(sampleEveryMs);
-    tally("n2").deposited(1);
+    tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0.5);
   });
 
   test("neither is it where the node took longer to start than it had run before", () => {
     const { clock, history, tallies, tally } = twoDoors();
-    for (let count = 0; count < 9; count += 1) tally("n2").deposited(1);
+    for (let count = 0; count < 9; count += 1) tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
-    tallies.set(nodes[1] as NodeId, new DoorTally(clock));
-    tally("n2").deposited(1);
+    tallies.set(nodes[1] as NodeId, new RequestLatencies(clock));
+    tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     assert.equal(history.after(undefined)[1]?.deposits.perSecond, 0);
   });
@@ -98,14 +98,14 @@ describe("traffic", () => {
 
   test("a delay is told to a fifth of it, the shortest and the longest included", () => {
     for (const ms of [0.3, 1, 7, 90, 2500, 30_000]) {
-      const tally = new DoorTally(new ManualClock());
-      for (let count = 0; count < 10; count += 1) tally.retrieved(ms);
-      const told = delayAt(tally.report().retrievals, 0.5);
+      const tally = new RequestLatencies(new ManualClock());
+      for (let count = 0; count < 10; count += 1) tally.recordRetrieval(ms);
+      const told = latencyAt(tally.report().retrievals, 0.5);
       assert.ok(told !== undefined && Math.abs(told / ms - 1) <= 0.2, `${ms} ms became ${told}`);
     }
-    const extreme = new DoorTally(new ManualClock());
-    extreme.deposited(0);
-    extreme.deposited(1e9);
+    const extreme = new RequestLatencies(new ManualClock());
+    extreme.recordDeposit(0);
+    extreme.recordDeposit(1e9);
     assert.equal(
       extreme.report().deposits.reduce((sum, count) => sum + count),
       2,

@@ -9,9 +9,9 @@ const refusal = { code: "not-enough-space", message: /limited key may not push o
 /** The disks of `short` have 100,000 bytes left for a limited key. */
 async function start(short: readonly number[]) {
   const cluster = await DepotCluster.start({ nodes: 3 });
-  const { depot, replication } = cluster.node(0);
-  await depot.rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
-  const { key } = await depot.addKey(cluster.grant, {
+  const { service, replication } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
+  const { key } = await service.addKey(cluster.grant, {
     label: undefined,
     can: "write",
     folder: "in/",
@@ -25,7 +25,7 @@ async function start(short: readonly number[]) {
   const addUndo = async () => {
     for (const text of ["1", "2"]) await cluster.deposit(0, "notes", Buffer.from(text));
   };
-  return { cluster, depot, addUndo, grant: grantOf(replication.catalog, key.keyId) };
+  return { cluster, service, addUndo, grant: grantOf(replication.catalog, key.keyId) };
 }
 
 test("Undo reserve: a limited key does not fill a disk up to where the undo history is evicted", async () => {
@@ -42,12 +42,12 @@ test("Undo reserve: a limited key does not fill a disk up to where the undo hist
 });
 
 test("Undo reserve: its files go to the other nodes, and it cannot ask for a replica on that one", async () => {
-  const { cluster, depot, addUndo, grant } = await start([0]);
+  const { cluster, service, addUndo, grant } = await start([0]);
   await addUndo();
   const bytes = someBytes(200_000);
   const { record } = await cluster.deposit(0, "in/a", bytes, { grant });
   assert.deepEqual(record.holders.map(({ node }) => node).toSorted(), cluster.ids.slice(1));
   await assert.rejects(cluster.deposit(0, "in/b", bytes, { grant, replicas: 3 }), refusal);
-  const raise = { grant, name: parseFileName("in/a"), terms: { replicas: 3 }, preconditions: noPreconditions };
-  await assert.rejects(depot.edit(raise), refusal);
+  const raise = { grant, name: parseFileName("in/a"), metadata: { replicas: 3 }, preconditions: noPreconditions };
+  await assert.rejects(service.edit(raise), refusal);
 });

@@ -10,7 +10,7 @@ import { readMember } from "../../node/catalog/tables.ts";
 import type { Preconditions } from "../../node/catalog/types.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { UploadState } from "../../node/storage/uploads/upload-holder.ts";
-import type { UploadFacts } from "../../node/storage/uploads/upload-record.ts";
+import type { UploadInfo } from "../../node/storage/uploads/upload-record.ts";
 import { flipByte } from "../storage/test-disks.ts";
 import { chunksOf, DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 import { replicasIn } from "../support/replicas-on-disk.ts";
@@ -26,7 +26,7 @@ afterEach(() => {
 
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
-function begin(at: number, name: string, sizeBytes: number, more: Partial<UploadFacts> = {}): Promise<UploadState> {
+function begin(at: number, name: string, sizeBytes: number, more: Partial<UploadInfo> = {}): Promise<UploadState> {
   return cluster.uploadsAt(at).create({
     clientId: cluster.client,
     name: parseFileName(name),
@@ -54,7 +54,7 @@ test("Upload: begun at one node, it goes on at any other, and ends as a deposit"
   const upload = await begin(0, "anywhere", bytes.length, { replicas: 3 });
   assert.equal(nodeOfUpload(keyOf(upload).uploadId), cluster.ids[0]);
   assert.equal((await append(1, upload, 0, bytes.subarray(0, 200_000))).offset, 200_000);
-  assert.equal((await cluster.uploadsAt(2).look(keyOf(upload))).offset, 200_000);
+  assert.equal((await cluster.uploadsAt(2).status(keyOf(upload))).offset, 200_000);
   const { end, offset } = await append(2, upload, 200_000, bytes.subarray(200_000));
   assert.deepEqual([end?.type, offset], ["deposited", bytes.length]);
   const record = await cluster.record(1, "anywhere");
@@ -105,16 +105,16 @@ test("Upload: while its node cannot be reached it waits, and once that is away i
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-not-found", message: /away/ });
   // It is back, and the door has not heard of that yet.
   cluster.bringBack(1);
-  assert.equal((await cluster.uploadsAt(0).look(keyOf(upload))).offset, 0);
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
   await note(false);
   assert.equal((await append(0, upload, 0, Buffer.from("0123456789"))).end?.type, "deposited");
 });
 
 test("Upload: the unfinished ones of a client take no more than its quota, wherever they begin", async () => {
-  const { depot } = cluster.node(0);
-  const { client } = await depot.registerClient("small");
+  const { service } = cluster.node(0);
+  const { client } = await service.registerClient("small");
   const { clientId } = client;
-  await depot.editClient(clientId, { quotaBytes: 1000 });
+  await service.editClient(clientId, { quotaBytes: 1000 });
   const partOf = (upload: UploadState, offset: number, bytes: number) =>
     cluster
       .uploadsAt(0)
@@ -184,8 +184,8 @@ test("Upload: one that was deposited though no answer said so makes no second fi
   await append(0, upload, 0, bytes);
   cluster.node(0).replication.interfere = (_, order) => order();
   const [name, newName] = [parseFileName("draft"), parseFileName("final")];
-  const request = { grant: cluster.grant, name, newName, terms: {}, preconditions: noPreconditions };
-  await cluster.node(1).depot.edit(request);
+  const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
+  await cluster.node(1).service.edit(request);
   assert.equal((await append(0, upload, 9, bytes.subarray(9))).end?.type, "deposited");
   await assert.rejects(cluster.record(0, "draft"), { code: "file-not-found" });
 });
@@ -194,7 +194,7 @@ for (const can of ["write", "add"] as const)
   test(`Upload: one that was deposited though no answer said so, and is lost since, is deposited again, by a key for ${can}`, async () => {
     const bytes = Buffer.from("0123456789");
     const terms = { label: undefined, can, folder: "", endsAt: undefined };
-    const { key } = await cluster.node(0).depot.addKey(cluster.grant, terms);
+    const { key } = await cluster.node(0).service.addKey(cluster.grant, terms);
     const name = `lost/${can}`;
     // So the replica goes to another node than the upload.
     cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
@@ -218,9 +218,9 @@ for (const can of ["write", "add"] as const)
   });
 
 test("Upload: one that was deposited though no answer said so, and deleted since, stays deleted", async () => {
-  const { replication, depot } = cluster.node(0);
+  const { replication, service } = cluster.node(0);
   const { grant } = cluster;
-  await depot.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
+  await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
   cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
   const upload = await begin(0, "ended/a", 10, { replicas: 1 });
   replication.interfere = (_, order) => {
@@ -230,7 +230,7 @@ test("Upload: one that was deposited though no answer said so, and deleted since
   await append(0, upload, 0, Buffer.from("0123456789"));
   replication.interfere = (_, order) => order();
   const { holders } = await cluster.record(0, "ended/a");
-  await depot.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
+  await service.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
   const member = replication.members().find(({ id }) => id === holders[0]?.node) ?? assert.fail("no holder");
   const note = { type: "note-away", node: member.id, life: member.life } as const;
   cluster.takeDown(cluster.ids.indexOf(member.id));
@@ -238,7 +238,7 @@ test("Upload: one that was deposited though no answer said so, and deleted since
   assert.equal((await append(0, upload, 9, Buffer.from("9"))).end?.type, "deposited");
   await replication.propose({ ...note, away: false });
   const request = { grant, of: { prefix: "ended/" }, onlyRemoved: true, after: undefined, limit: 10 };
-  assert.equal((await depot.versions.list(request)).versions.length, 1);
+  assert.equal((await service.versions.list(request)).versions.length, 1);
 });
 
 test("Upload: another file that took the name meanwhile is not mistaken for it", async () => {
@@ -278,7 +278,7 @@ test("Upload: damage on the disk is noticed before anything is deposited, and th
   await flipByte(systemDisk, join(cluster.node(0).dataDir, "uploads", upload.uploadId), 32 * 1024 + 10_000);
   await assert.rejects(append(0, upload, 50_000, bytes.subarray(50_000)), { code: "upload-conflict" });
   await assert.rejects(cluster.record(0, "damaged"), { code: "file-not-found" });
-  assert.equal((await cluster.uploadsAt(0).look(keyOf(upload))).offset, 0);
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
   assert.equal((await append(0, upload, 0, bytes)).end?.type, "deposited");
   assert.ok(bytes.equals(await cluster.retrieve(0, "damaged")));
 });
@@ -295,7 +295,7 @@ test("Upload: who asks ends a part that hangs, and what came of it is kept", asy
   const part = uploads.append(keyOf(upload), { offset: 0, checksum: undefined, bytes: hanging() });
   await arrived.promise;
   let told: UploadState | undefined;
-  void uploads.look(keyOf(upload)).then((state) => (told = state));
+  void uploads.status(keyOf(upload)).then((state) => (told = state));
   await cluster.until(() => told !== undefined, "who asks is answered");
   assert.equal(told?.offset, 4);
   assert.equal((await part).offset, 4);
@@ -317,7 +317,7 @@ test("Upload: a part with a checksum that is ended between its last byte and its
   const part = uploads.append(keyOf(upload), { offset: 2, checksum, bytes: endless() });
   await arrived.promise;
   let told: UploadState | undefined;
-  void uploads.look(keyOf(upload)).then((state) => (told = state));
+  void uploads.status(keyOf(upload)).then((state) => (told = state));
   await cluster.until(() => told !== undefined, "who asks is answered");
   assert.deepEqual([told?.offset, told?.end], [2, undefined]);
   assert.equal((await part).offset, 2);
@@ -338,7 +338,7 @@ test("Upload: who asks while the file is being deposited is told at once that th
   };
   const last = append(0, upload, 0, Buffer.from("0123456789"));
   await asked.promise;
-  assert.equal((await cluster.uploadsAt(0).look(keyOf(upload))).offset, 9);
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 9);
   const again = append(0, upload, 9, Buffer.from("9"));
   decided.resolve();
   assert.equal((await last).end?.type, "deposited");
@@ -355,7 +355,7 @@ async function depositing(upload: UploadState, bytes: Uint8Array) {
     arrived.resolve();
     return goingOn.promise;
   };
-  const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), left: left.signal };
+  const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), signal: left.signal };
   const ended = cluster.uploadsAt(1).append(keyOf(upload), part);
   ended.catch(() => undefined); // looked at by the test
   await arrived.promise;
@@ -379,7 +379,7 @@ test("Upload: a client that comes back while its file is on the way to its nodes
   const { ended, leave, goOn } = await depositing(upload, bytes);
   leave();
   const again = append(2, upload, 9, bytes.subarray(9));
-  await cluster.uploadsAt(2).look(keyOf(upload)); // so that the other request has come, too
+  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the other request has come, too
   goOn();
   assert.deepEqual([(await ended).end?.type, (await again).end?.type], ["deposited", "deposited"]);
 });
@@ -389,7 +389,7 @@ test("Upload: one that is removed deposits nothing over what came later", async 
   const upload = await begin(0, "removed", bytes.length);
   const { ended, goOn } = await depositing(upload, bytes);
   const removed = cluster.uploadsAt(2).remove(keyOf(upload));
-  await cluster.uploadsAt(2).look(keyOf(upload)); // so that the removal has come, too
+  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the removal has come, too
   goOn();
   await assert.rejects(ended, { code: "upload-not-found" });
   await removed;
@@ -406,7 +406,7 @@ test("Upload: an abandoned one is forgotten, one that goes on is not", async () 
   await append(0, goesOn, 0, Buffer.from("01"));
   cluster.clock.advance(1_000_000);
   const isGone = () =>
-    uploads.look(keyOf(left)).then(
+    uploads.status(keyOf(left)).then(
       () => false,
       ({ code }) => code === "upload-not-found",
     );
@@ -414,16 +414,16 @@ test("Upload: an abandoned one is forgotten, one that goes on is not", async () 
     cluster.clock.advance(10_000);
     return isGone();
   }, "the upload that was left is forgotten");
-  assert.equal((await uploads.look(keyOf(goesOn))).offset, 2);
+  assert.equal((await uploads.status(keyOf(goesOn))).offset, 2);
   const names = await systemDisk.names(join(cluster.node(0).dataDir, "uploads"));
   assert.ok(!names.includes(left.uploadId) && names.includes(goesOn.uploadId));
 });
 
 test("Upload: those of a client or a key that is removed do not stay until they expire", async () => {
-  const { depot, dataDir } = cluster.node(0);
-  const { client } = await depot.registerClient(undefined);
+  const { service, dataDir } = cluster.node(0);
+  const { client } = await service.registerClient(undefined);
   const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
-  const { key } = await depot.addKey(cluster.grant, terms);
+  const { key } = await service.addKey(cluster.grant, terms);
   const [stays, ...left] = await Promise.all(
     [cluster.client, client.clientId, key.keyId].map((clientId) => begin(0, "left", 10, { clientId })),
   );
@@ -431,8 +431,8 @@ test("Upload: those of a client or a key that is removed do not stay until they 
     const names = await systemDisk.names(join(dataDir, "uploads"));
     return uploads.filter((upload) => upload !== undefined && names.includes(upload.uploadId)).length;
   };
-  await depot.removeClient(client.clientId);
-  await depot.removeKey(cluster.grant, key.keyId);
+  await service.removeClient(client.clientId);
+  await service.removeKey(cluster.grant, key.keyId);
   assert.equal(await onDisk(left), 2);
   const beganMs = cluster.clock.monotonicMs();
   await cluster.until(async () => (await onDisk(left)) === 0, "the uploads are gone");
@@ -452,13 +452,13 @@ test("Upload: a wall clock that jumps takes no part away; only time that passes 
     }
   };
   await minutes(50);
-  const { offset, expiresAt } = await cluster.uploadsAt(0).look(keyOf(upload));
+  const { offset, expiresAt } = await cluster.uploadsAt(0).status(keyOf(upload));
   assert.deepEqual([offset, expiresAt - cluster.clock.wallMs()], [8, 600_000]);
   jump.mock.restore();
   const isGone = () =>
     cluster
       .uploadsAt(0)
-      .look(keyOf(upload))
+      .status(keyOf(upload))
       .then(
         () => false,
         (error: unknown) => hasCode(error, "upload-not-found"),

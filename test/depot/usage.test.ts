@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from "../../node/base/ids.ts";
-import { atOnce } from "../../node/base/spare-time.ts";
+import { unthrottled } from "../../node/base/spare-time.ts";
 import { fileKey } from "../../node/catalog/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { encodeFile } from "../../node/catalog/row-codec.ts";
@@ -80,13 +80,13 @@ test("Usage: the pages together count each file once, wherever they end", async 
 
 test("Usage: a walk whose client has left ends", async () => {
   const catalog = catalogOf(Array.from({ length: 2000 }, (_, at) => ({ name: `${at}`, bytes: 1, replicas: 1 })));
-  const left = usage(optionsFor(catalog), { ...request, hasLeft: () => true });
+  const left = usage(optionsFor(catalog), { ...request, isAborted: () => true });
   await assert.rejects(left, { code: "upload-aborted" });
   assert.ok(catalog.rowsRead < 2000, `${catalog.rowsRead} rows`);
 });
 
 function optionsFor(catalog: MapCatalog): Parameters<typeof usage>[0] {
-  return { replication: { catalog }, pace: atOnce };
+  return { replication: { catalog }, throttle: unthrottled };
 }
 
 function catalogOf(files: readonly Sized[]): MapCatalog {

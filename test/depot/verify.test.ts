@@ -8,16 +8,16 @@ import { flipIn, whereLies } from "../support/replicas-on-disk.ts";
 test("Verify: a replica that has rotted counts no more, and one whose node does not answer is out of reach", async () => {
   const cluster = await DepotCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "rot", someBytes(1000), { replicas: 3 });
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   const [first = "", second = "", third = ""] = cluster.ids;
   const look = async () => {
-    const { standing } = await cluster.during(depot.verify(record, new AbortController().signal));
-    const { state, placement } = standing;
+    const { health } = await cluster.during(service.verify(record, new AbortController().signal));
+    const { state, placement } = health;
     return { state, ...Object.fromEntries(placement.map((each) => [each.node, each.state])) };
   };
   assert.deepEqual(await look(), { state: "safe", [first]: "present", [second]: "present", [third]: "present" });
   flipIn(await whereLies(cluster.node(1).dataDir, record.blob.blobId), headerBytes + 500);
-  assert.equal(depot.standing(record).state, "safe", "it was not read yet");
+  assert.equal(service.health(record).state, "safe", "it was not read yet");
   assert.deepEqual(await look(), { state: "short", [first]: "present", [second]: "damaged", [third]: "present" });
   cluster.takeDown(2);
   assert.deepEqual(await look(), { state: "at-risk", [first]: "present", [second]: "damaged", [third]: "away" });
@@ -40,10 +40,10 @@ test("Verify: of a file that is replaced or moved meanwhile it is told how it st
     for (const { holder } of cluster.nodes) await holder.discard([record.blob.blobId]);
     return prove(...asked);
   };
-  const verified = await cluster.during(cluster.node(0).depot.verify(record, new AbortController().signal));
+  const verified = await cluster.during(cluster.node(0).service.verify(record, new AbortController().signal));
   assert.equal(verified.record.blob.sizeBytes, 2000);
-  assert.equal(verified.standing.state, "safe");
-  assert.deepEqual(new Set(verified.standing.placement.map(({ state }) => state)), new Set(["present"]));
+  assert.equal(verified.health.state, "safe");
+  assert.deepEqual(new Set(verified.health.placement.map(({ state }) => state)), new Set(["present"]));
 });
 
 test("Verify: a replica that cannot be read now is not called damaged", async () => {
@@ -53,8 +53,8 @@ test("Verify: a replica that cannot be read now is not called damaged", async ()
   cluster.onCall = ({ type, to }) => {
     if (type === "read" && to === second) throw new DepositoError("storage-unreadable", "the disk does not answer");
   };
-  const { standing } = await cluster.during(cluster.node(0).depot.verify(record, new AbortController().signal));
-  assert.equal(standing.placement.find(({ node }) => node === second)?.state, "away");
+  const { health } = await cluster.during(cluster.node(0).service.verify(record, new AbortController().signal));
+  assert.equal(health.placement.find(({ node }) => node === second)?.state, "away");
 });
 
 test("Verify: a file is called lost only where every member has said that it has nothing of it", async () => {
@@ -67,8 +67,8 @@ test("Verify: a file is called lost only where every member has said that it has
   await has.holder.pull(named.id, blob);
   await named.holder.discard([blob.blobId]);
   const state = async () => {
-    const { standing } = await cluster.during(asked.depot.verify(record, new AbortController().signal));
-    return [standing.state, standing.remedy];
+    const { health } = await cluster.during(asked.service.verify(record, new AbortController().signal));
+    return [health.state, health.remedy];
   };
   assert.deepEqual(await state(), ["at-risk", "wait"], "as after a restore, a node that no record names has it");
   cluster.takeDown(hasAt);

@@ -8,7 +8,7 @@ import { grantTo } from "../support/grants.ts";
 const cluster = await DepotCluster.start({ nodes: 3 });
 
 const foresee = (nodes: readonly NodeId[], grant?: Grant) =>
-  cluster.node(0).depot.whatIf({ grant, nodes, hasLeft: () => false });
+  cluster.node(0).service.whatIf({ grant, nodes, isAborted: () => false });
 
 test("What if: files whose nodes would all be off are out of reach, those with one left at risk; each client hears of its own", async () => {
   const [n1, n2, n3] = cluster.ids as [NodeId, NodeId, NodeId];
@@ -19,7 +19,7 @@ test("What if: files whose nodes would all be off are out of reach, those with o
   const [single = n1] = await holdersOf("photos/single", 1);
   await holdersOf("photos/all", 3);
   await holdersOf("all", 3);
-  const { client } = await cluster.node(0).depot.registerClient("another");
+  const { client } = await cluster.node(0).service.registerClient("another");
   const others = cluster.ids.filter((id) => id !== single);
 
   const own = await foresee([single], cluster.grant);

@@ -19,11 +19,11 @@ async function raised(replicas: number): Promise<FileRecord> {
 
 function edit({ clientId, name }: FileRecord, replicas: number): Promise<FileRecord> {
   const preconditions = noPreconditions;
-  return cluster.node(0).depot.edit({ grant: grantTo({ clientId }), name, terms: { replicas }, preconditions });
+  return cluster.node(0).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
 
 function wait(record: FileRecord, signal = new AbortController().signal) {
-  return cluster.node(0).depot.whenReplicated(record, { withinMs: 5000, signal });
+  return cluster.node(0).service.whenReplicated(record, { withinMs: 5000, signal });
 }
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
@@ -95,9 +95,9 @@ describe("waiting for a file", () => {
 describe("events of files", () => {
   test("a client hears how far a change of its own file is, and nothing of others, nor after it has left", async () => {
     const [told, foreign]: [FileEvent[], FileEvent[]] = [[], []];
-    const { depot } = cluster.node(0);
-    const end = depot.fileEvents(cluster.grant, (event) => told.push(event));
-    depot.fileEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
+    const { service } = cluster.node(0);
+    const end = service.fileEvents(cluster.grant, (event) => told.push(event));
+    service.fileEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
     const record = await raised(3);
     await make(record);
     const { name, version } = record;

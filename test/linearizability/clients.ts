@@ -44,10 +44,10 @@ async function runClient(process: string, random: Random, { recorder, names, nod
 
 /** Every value is new, so that each read tells which deposit it saw. */
 function chooseOperation(value: string, expected: string | undefined, random: Random): FileOperation {
-  const chance = random();
-  if (chance < 0.4) return { type: "retrieve" };
-  if (chance < 0.6) return { type: "deposit", value };
-  if (chance < 0.7) return { type: "create", value };
-  if (chance < 0.8) return { type: "delete" };
+  const roll = random();
+  if (roll < 0.4) return { type: "retrieve" };
+  if (roll < 0.6) return { type: "deposit", value };
+  if (roll < 0.7) return { type: "create", value };
+  if (roll < 0.8) return { type: "delete" };
   return expected === undefined ? { type: "deposit", value } : { type: "compare-and-set", expected, value };
 }

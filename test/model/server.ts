@@ -4,18 +4,18 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { Client } from "undici";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import type { Clock } from "../../node/base/clock.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { silentLogger as logger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
-import { DoorTally } from "../../node/depot/door-tally.ts";
+import { RequestLatencies } from "../../node/depot/door-tally.ts";
 import { defaultApiLimits } from "../../node/door/context.ts";
 import { createApi } from "../../node/door/http/api.ts";
 import { HttpMetrics } from "../../node/door/http-metrics.ts";
-import { createS3Door } from "../../node/door/s3/door.ts";
-import { FormerEnds } from "../../node/upkeep/leader/former-ends.ts";
-import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { createS3Server } from "../../node/door/s3/door.ts";
+import { VersionExpiry } from "../../node/upkeep/leader/former-ends.ts";
+import { LifecycleScanner } from "../../node/upkeep/leader/rule-walk.ts";
 import { signRequest } from "../s3/support/sign-request.ts";
 import { simulatedPlace } from "../storage/test-disks.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
@@ -104,15 +104,15 @@ export async function startNodes(): Promise<Server> {
   const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newPlace: simulatedPlace };
   // `close` stops them: a hook of the test would keep thousands of clusters in memory.
   const cluster = await DepotCluster.start(options, { after: () => undefined } as unknown as TestContext);
-  const { id: self, depot, replication } = cluster.node(0);
+  const { id: self, service, replication } = cluster.node(0);
   const unused = () => assert.fail("no step uses it");
   const shared = {
     self,
-    depot,
+    service,
     replication,
     clock,
     logger,
-    tally: new DoorTally(clock),
+    tally: new RequestLatencies(clock),
     traffic: { after: unused },
     backup: unused,
     config: { adminToken, registration: "open", limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 } } as const,
@@ -121,11 +121,11 @@ export async function startNodes(): Promise<Server> {
   };
   const servers = [
     createApi({ ...shared, metrics: createMetrics(), consolePage: async () => undefined }).server,
-    createS3Door({
+    createS3Server({
       ...shared,
       metrics: createMetrics(),
-      requests: new HttpMetrics(createMetrics()),
-      chance: systemChance,
+      httpMetrics: new HttpMetrics(createMetrics()),
+      random: systemRandom,
       settings: { domains: [], storageClasses: {} },
       defaultReplicas: 2,
     }),
@@ -149,12 +149,12 @@ export async function startNodes(): Promise<Server> {
     const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
     keys.set(actor, { clientId: keyId, secret });
   }
-  const heard = (node: NodeId) => ({
+  const gossipOf = (node: NodeId) => ({
     status: nodeStatus(node, { freeBytes: 1e12, takesBytes: true }),
     lastSeenWallMs: 0,
     alive: true,
   });
-  const leader = { group: replication, heard, limits: { minFreeBytes: 0 }, clock };
+  const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
   return {
     isS3Only: false,
     clientId: cluster.client,
@@ -164,7 +164,7 @@ export async function startNodes(): Promise<Server> {
       // New walks have nothing to rest from. One round may make work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
-        for (const walk of [new RuleWalk(leader), new FormerEnds(leader)]) while (await walk.step());
+        for (const walk of [new LifecycleScanner(leader), new VersionExpiry(leader)]) while (await walk.step());
       }
     },
     async close() {

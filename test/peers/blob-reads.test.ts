@@ -203,7 +203,7 @@ test("readBlobs: a reader that aborts, one that has enough and a peer that is gi
     for await (const _ of client.readBlobs(holder.id, wanted, reader.signal)) reader.abort(reason);
   }, reason);
   await assert.rejects(async () => {
-    for await (const _ of client.readBlobs(holder.id, wanted, never)) client.giveUp(holder.id);
+    for await (const _ of client.readBlobs(holder.id, wanted, never)) client.abortCalls(holder.id);
   }, failsWith("peer-unreachable"));
   assert.equal((await readEach(client.readBlobs(holder.id, wanted, never))).length, 30);
   assert.deepEqual([holder.lost, holder.fatal], [[], []]);

@@ -5,10 +5,10 @@ import { test } from "node:test";
 import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { newBlobId } from "../../node/base/ids.ts";
-import { answerTo, CallLine } from "../../node/peers/call-lines.ts";
+import { awaitResponse, CallConnection } from "../../node/peers/call-lines.ts";
 import { encodeMessage } from "../../node/peers/exchange.ts";
 import { type EncodedFrame, frameTypes } from "../../node/peers/frames.ts";
-import { type Line, type LineEvents, SocketLine } from "../../node/peers/line.ts";
+import { type ConnectionEvents, type PeerConnection, SocketConnection } from "../../node/peers/line.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { factsOf, ok } from "./support/nodes.ts";
 import { answerInPlaceOf, bytesOf, failsWith, never, pair, readAll } from "./support/pair.ts";
@@ -16,14 +16,14 @@ import { storeOne } from "./support/store-one.ts";
 
 const bytes = bytesOf("a small blob");
 
-interface Asked {
+interface RequestContext {
   readonly number: number;
   readonly socket: Socket;
   readonly send: (frame: EncodedFrame) => void;
 }
 
 /** A door, and a member in whose place the test answers each call. */
-async function answeredBy(answer: (asked: Asked) => void, clock?: Clock) {
+async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock) {
   const { group, door, holder } = await pair();
   const sockets: Socket[] = [];
   await answerInPlaceOf(
@@ -48,7 +48,7 @@ async function answeredBy(answer: (asked: Asked) => void, clock?: Clock) {
 const stored = (number: number, staged = 5) => encodeMessage("answer", number, [staged]);
 
 test("Call lines: all small calls to a peer share one connection, and answers may overtake each other", async () => {
-  const waiting: Asked[] = [];
+  const waiting: RequestContext[] = [];
   const { client, holder, connections } = await answeredBy((asked) => {
     waiting.push(asked);
     if (waiting.length < 3) return;
@@ -127,18 +127,18 @@ test("Call lines: one that was used for a long call is used again, and closed wh
     socket.once("close", () => closed.resolve());
     send(encodeMessage("answer", number, [true]));
   }, clock);
-  for (let again = 0; again < 3; again++) await client.prove(holder.id, [factsOf(bytes)], never);
+  for (let again = 0; again < 3; again++) await client.verify(holder.id, [factsOf(bytes)], never);
   assert.equal(connections(), 1);
   clock.advance(30_000);
   await closed.promise;
-  await client.prove(holder.id, [factsOf(bytes)], never);
+  await client.verify(holder.id, [factsOf(bytes)], never);
   assert.equal(connections(), 2);
 });
 
 test("Call lines: a peer that is given up while it is dialed, or works, fails all that waits for it", async () => {
-  const { store, client, holder } = await answeredBy(() => client.giveUp(holder.id));
+  const { store, client, holder } = await answeredBy(() => client.abortCalls(holder.id));
   const dialed = store();
-  client.giveUp(holder.id);
+  client.abortCalls(holder.id);
   await assert.rejects(dialed, failsWith("peer-unreachable"));
   await assert.rejects(store(), failsWith("peer-unreachable"));
 });
@@ -147,7 +147,7 @@ test("Call lines: a call that begins in the moment in which its peer is given up
   const { client, holder } = await answeredBy(({ number, send }) => send(encodeMessage("answer", number, null)));
   await client.discard(holder.id, [newBlobId()]);
   const discarding = client.discard(holder.id, [newBlobId()]);
-  client.giveUp(holder.id);
+  client.abortCalls(holder.id);
   await assert.rejects(discarding, (error) => failsWith("peer-unreachable")(error) && /is silent/.test(String(error)));
 });
 
@@ -176,8 +176,8 @@ test("Call lines: a node that stops ends them, and is unreachable from then on",
 /** A line whose other end a test plays, with one call on it that must be answered within ten seconds. */
 function playedCall() {
   const clock = new ManualClock();
-  let events: LineEvents | undefined;
-  const line: Line = {
+  let events: ConnectionEvents | undefined;
+  const connection: PeerConnection = {
     send: () => undefined,
     written: async () => undefined,
     pause: () => undefined,
@@ -185,15 +185,15 @@ function playedCall() {
     listen: (given) => void (events = given),
     close: () => undefined,
   };
-  const call = new CallLine({ peer: "node n2", line, use: "shared", clock }).call("store", []);
-  const hear = (type: keyof typeof frameTypes, number: number, payload = Buffer.alloc(0)) =>
+  const call = new CallConnection({ peer: "node n2", connection, kind: "shared", clock }).call("store", []);
+  const hear = (type: keyof typeof frameTypes, number, payload = Buffer.alloc(0)) =>
     events?.frame({ type: frameTypes[type], number, payload });
-  return { clock, events: ok(events), hear, answer: answerTo(call, 10_000) };
+  return { clock, events: ok(events), hear, answer: awaitResponse(call, 10_000) };
 }
 
 test("Call lines: the time for an answer does not begin before the call has arrived, however slow the link is", async () => {
   const { clock, events, hear, answer } = playedCall();
-  for (const moves of [() => events.left?.(), () => hear("working", 0), () => events.arriving?.(1)])
+  for (const moves of [() => events.drained?.(), () => hear("working", 0), () => events.receiving?.(1)])
     for (let times = 0; times < 5; times += 1) {
       clock.advance(9_000);
       moves();
@@ -212,17 +212,17 @@ test("Call lines: an answer that is ready and waits for the link is waited for; 
   hear("working", 1, Buffer.of(1));
   clock.advance(9_000);
   hear("working", 1);
-  events.left?.(); // another call's bytes
+  events.drained?.(); // another call's bytes
   clock.advance(1_000);
   await failed;
 });
 
 /** Whether a call is given up in time, while `eachSecond` happens on its connection, which takes all bytes and answers nothing. */
-async function isGivenUp(eachSecond: (line: CallLine, socket: Duplex) => void): Promise<boolean> {
+async function isGivenUp(eachSecond: (line: CallConnection, socket: Duplex) => void): Promise<boolean> {
   const clock = new ManualClock();
   const socket = new Duplex({ read: () => undefined, write: (_chunk, _encoding, taken) => taken() });
-  const line = new CallLine({ peer: "node n2", line: new SocketLine(socket), use: "shared", clock });
-  const answer = answerTo(line.call("store", []), 10_000);
+  const line = new CallConnection({ peer: "node n2", connection: new SocketConnection(socket), kind: "shared", clock });
+  const answer = awaitResponse(line.call("store", []), 10_000);
   let isOver = false;
   answer.catch(() => {
     isOver = true;

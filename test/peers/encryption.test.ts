@@ -157,7 +157,7 @@ test("Encryption: who has no key at all is not answered", async () => {
 test("Encryption: who takes too long to prove the key is hung up on, however busy; who has proved it may stay", async () => {
   const clock = new ManualClock();
   const own = new Encryption({ secret: "the secret of this group", peerEncryption: "on" });
-  const encrypted = own.accepting((socket) => socket.pipe(socket), clock, 1_000);
+  const encrypted = own.createAcceptor((socket) => socket.pipe(socket), clock, 1_000);
   const { port, server } = await rawServer(encrypted);
   const member = own.connect({ host: "127.0.0.1", port });
   atEnd(() => member.destroy());

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import { FrameQueue } from "../../node/peers/frame-queue.ts";
 import { encodeFrame, FrameDecoder, frameTypes } from "../../node/peers/frames.ts";
-import { LinkWindow } from "../../node/peers/link-window.ts";
+import { SendWindow } from "../../node/peers/link-window.ts";
 import { laneOf } from "../../node/peers/stream-frames.ts";
 import type { RaftMessage } from "../../node/raft/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -124,7 +124,7 @@ test("Frame queue: appends and proposals are bulk; heartbeats, votes, acknowledg
 
 test("Frame queue: a large frame leaves in parts, with urgent ones between them, and is put together again", async () => {
   const socket = new SlowSocket();
-  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, takesParts: true });
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, supportsParts: true });
   const large = encodeFrame("raft", 0, Buffer.alloc(600_000, 1), Buffer.alloc(7, 2));
   queue.offer(large, "bulk");
   await nextTurn();
@@ -141,8 +141,8 @@ test("Frame queue: a large frame leaves in parts, with urgent ones between them,
 test("Frame queue: no more bulk leaves than the link carries soon; urgent frames do not wait for that", async () => {
   const socket = new SlowSocket();
   const clock = new ManualClock();
-  const window = new LinkWindow(clock, 60);
-  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, takesParts: true });
+  const window = new SendWindow(clock, 60);
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, supportsParts: true });
   queue.offer(encodeFrame("raft", 0, Buffer.alloc(1 << 20)), "bulk");
   const drained = async () => {
     for (let turn = 0; turn < 20; turn += 1) await socket.drain();
@@ -159,7 +159,7 @@ test("Frame queue: no more bulk leaves than the link carries soon; urgent frames
   for (; queue.queuedBytes > 0 && answered < 20; answered += 1) {
     assert.ok(pings() > answered, "something is to be answered");
     clock.advance(1);
-    queue.ponged();
+    queue.onPong();
     await drained();
   }
   assert.ok(answered < 8, `${answered} answers`);

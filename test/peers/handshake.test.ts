@@ -6,8 +6,8 @@ import { hasCode } from "../../node/base/errors.ts";
 import { type NodeId, newIncarnation, parseClusterId } from "../../node/base/ids.ts";
 import { Encryption } from "../../node/peers/encryption.ts";
 import { encodeFrame } from "../../node/peers/frames.ts";
-import { accept, dial as dialNode, socketErrorCode, unreachable } from "../../node/peers/handshake.ts";
-import { Membership, proofBytes } from "../../node/peers/membership.ts";
+import { accept, dial as dialNode, socketErrorCode, unreachableError } from "../../node/peers/handshake.ts";
+import { PeerAuthenticator, proofBytes } from "../../node/peers/membership.ts";
 import { encodeStreamFrame } from "../../node/peers/stream-frames.ts";
 import type { PeerDirectory } from "../../node/peers/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -72,7 +72,7 @@ test("Handshake: the group goes from one secret to another node by node, and the
   const group = new Group();
   const next = "the secret from now on";
   const at = (id: NodeId, its: { secret: string; otherSecret?: string }) =>
-    new Membership({ ...its, directory: group.directory(id) });
+    new PeerAuthenticator({ ...its, directory: group.directory(id) });
   const [n1, n2] = [group.add("n1"), group.add("n2")];
   // Old alone; old, and the new one taken; new, and the old one taken; new alone.
   const steps = [{ secret }, { secret, otherSecret: next }, { secret: next, otherSecret: secret }, { secret: next }];
@@ -87,7 +87,7 @@ test("Handshake: the group goes from one secret to another node by node, and the
 
 test("Handshake: a proof is one over exactly its facts, however they are split", () => {
   const group = new Group();
-  const membership = new Membership({ secret, directory: group.directory(group.add("n1")) });
+  const membership = new PeerAuthenticator({ secret, directory: group.directory(group.add("n1")) });
   const proof = membership.prove(["dial", "ab", "c"]);
   assert.equal(membership.verify(["dial", "ab", "c"], proof), true);
   for (const facts of [
@@ -141,7 +141,7 @@ test("Handshake: one that was recorded opens nothing, and neither does a guess",
 test("Handshake: what is no greeting is refused, whatever it says", async () => {
   const { node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
-  const membership = new Membership({ secret, directory });
+  const membership = new PeerAuthenticator({ secret, directory });
   const proved = (text: string) => message(membership.prove(["dial", text]), text);
   for (const sent of [
     message(Buffer.alloc(proofBytes), "{}"),
@@ -213,7 +213,7 @@ test("Handshake: a port without a listener is unreachable, with the socket's err
 test("Handshake: a host of which no address answers is unreachable, and the error says why of each", () => {
   const each = ["connect ECONNREFUSED ::1:4101", "connect ECONNREFUSED 127.0.0.1:4101"];
   const all = new AggregateError(each.map((text) => new Error(text)));
-  assert.equal(unreachable("node n2", all).message, `node n2: ${each.join("; ")}`);
+  assert.equal(unreachableError("node n2", all).message, `node n2: ${each.join("; ")}`);
 });
 
 for (const peerEncryption of ["on", "off"] as const)

@@ -1,30 +1,30 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LinkWindow } from "../../node/peers/link-window.ts";
+import { SendWindow } from "../../node/peers/link-window.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 /** Sends without an end over a link of its own; how long the last pings took, and what arrived in a second. */
 function over(bytesPerMs: number, roundTripMs: number, seconds = 20) {
   const clock = new ManualClock();
-  const window = new LinkWindow(clock, 60);
+  const window = new SendWindow(clock, 60);
   let isFreeAtMs = 0;
   let arrivedBytes = 0;
   const delays: number[] = [];
   const send = () => {
-    while (window.roomBytes > 0) {
+    while (window.availableBytes > 0) {
       const sizeBytes = 16_384;
-      window.sent(sizeBytes);
+      window.onSent(sizeBytes);
       isFreeAtMs = Math.max(isFreeAtMs, clock.monotonicMs()) + sizeBytes / bytesPerMs;
       clock.after(isFreeAtMs - clock.monotonicMs() + roundTripMs / 2, () => (arrivedBytes += sizeBytes));
       if (window.isPingDue) ping();
     }
   };
   const ping = () => {
-    window.pinged();
+    window.onPing();
     const beganMs = clock.monotonicMs();
     clock.after(Math.max(isFreeAtMs - beganMs, 0) + roundTripMs, () => {
       delays.push(clock.monotonicMs() - beganMs);
-      window.ponged();
+      window.onPong();
       if (window.isPingDue) ping();
       send();
     });
@@ -49,19 +49,19 @@ for (const [rate, roundTripMs] of [
 
 test("Link window: after a link has become a hundred times slower, what leaves is soon as little as it carries", () => {
   const clock = new ManualClock();
-  const window = new LinkWindow(clock, 60);
+  const window = new SendWindow(clock, 60);
   const round = (tookMs: number) => {
-    window.sent(window.roomBytes);
-    window.pinged();
+    window.onSent(window.availableBytes);
+    window.onPing();
     clock.advance(tookMs);
-    window.ponged();
+    window.onPong();
   };
   for (let count = 0; count < 10; count += 1) round(1);
-  window.sent(1000);
-  window.pinged();
+  window.onSent(1000);
+  window.onPing();
   clock.advance(2000);
-  window.ponged();
-  assert.equal(window.roomBytes, 1 << 20, "a busy peer is no slow link");
+  window.onPong();
+  assert.equal(window.availableBytes, 1 << 20, "a busy peer is no slow link");
   round(3500);
-  assert.ok(window.roomBytes <= 35_000, `${window.roomBytes} bytes`);
+  assert.ok(window.availableBytes <= 35_000, `${window.availableBytes} bytes`);
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, newIncarnation } from "../../node/base/ids.ts";
-import type { MemberFacts } from "../../node/catalog/types.ts";
+import type { MemberInfo } from "../../node/catalog/types.ts";
 import { MemberDirectory } from "../../node/consensus/member-directory.ts";
-import type { Places } from "../../node/peers/membership.ts";
+import type { AddressBook } from "../../node/peers/membership.ts";
 import { encodeStreamFrame } from "../../node/peers/stream-frames.ts";
 import type { PeerDirectory } from "../../node/peers/types.ts";
 import { Group, nodeId } from "./support/nodes.ts";
@@ -15,7 +15,7 @@ const place = (id: NodeId, port: number) => ({ id, address: { host: "127.0.0.1",
 
 /** What n1 knows: three nodes by its configuration, and elsewhere by the roster. */
 function directory(): MemberDirectory {
-  const member = (id: NodeId, port: number): MemberFacts => {
+  const member = (id: NodeId, port: number): MemberInfo => {
     const { address } = place(id, port);
     return { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address };
   };
@@ -29,14 +29,14 @@ function directory(): MemberDirectory {
 
 test("Moved node: it is found where it told any member that it is, and a stale word of others does no harm", () => {
   const [told, asking] = [directory(), directory()];
-  told.learned(n3, [place(n3, 33), place(n1, 99)]);
-  told.learned(n2, [place(n2, 101), place(n3, 9)]);
-  assert.deepEqual(told.places(), [place(n1, 100), place(n3, 33)], "where it is itself, and who has moved");
-  asking.learned(n2, told.places());
+  told.learnAddresses(n3, [place(n3, 33), place(n1, 99)]);
+  told.learnAddresses(n2, [place(n2, 101), place(n3, 9)]);
+  assert.deepEqual(told.announcedAddresses(), [place(n1, 100), place(n3, 33)], "where it is itself, and who has moved");
+  asking.learnAddresses(n2, told.announcedAddresses());
   for (const port of [102, 3, 33, 102]) {
     const address = asking.peers().find(({ id }) => id === n3)?.address;
     assert.equal(address?.port, port);
-    asking.missed(n3, place(n3, port).address);
+    asking.reportUnreachable(n3, place(n3, port).address);
   }
 });
 
@@ -44,10 +44,10 @@ test("Moved node: members tell each other where nodes are with each connection, 
   const group = new Group();
   for (const name of ["n1", "n2", "n3"]) group.add(name);
   const learned: unknown[] = [];
-  const saying = (id: NodeId, port: number, changes = {}): PeerDirectory & Places => ({
+  const saying = (id: NodeId, port: number, changes = {}): PeerDirectory & AddressBook => ({
     ...group.directory(id, changes),
-    places: () => [place(id, port)],
-    learned: (from, places) => void learned.push([id, from, places]),
+    announcedAddresses: () => [place(id, port)],
+    learnAddresses: (from, places) => void learned.push([id, from, places]),
   });
   const node = await start(group, "n2", { directory: saying(n2, 2) });
   await assert.rejects(dial(group, node, saying(n3, 3, { incarnation: newIncarnation() })));

@@ -49,7 +49,7 @@ test("Every call to a node that does not listen, or is not known, fails as unrea
       () => storeOne(client, to, facts, bytes),
       () => client.openSink(to, facts.blobId),
       () => client.readBlob(to, facts.blobId, { start: 0, end: 1 }, never),
-      () => client.askToPull(to, n1, facts),
+      () => client.requestPull(to, n1, facts),
       () => client.discard(to, [facts.blobId]),
       () => client.snapshotChunk(to, undefined),
     ];
@@ -66,7 +66,7 @@ test("Every call but hello of who is no member any more fails as not-a-member", 
     () => storeOne(client, holder.id, facts, bytes),
     () => client.openSink(holder.id, facts.blobId),
     () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 1 }, never),
-    () => client.askToPull(holder.id, door.id, facts),
+    () => client.requestPull(holder.id, door.id, facts),
     () => client.discard(holder.id, [facts.blobId]),
     () => client.snapshotChunk(holder.id, undefined),
   ];
@@ -100,10 +100,10 @@ for (const [what, args] of [
     const facts = factsOf(bytesOf("x"));
     for (const call of [
       () => client.hello(ok(group.members.get(holder.id)).address),
-      () => client.askToPull(holder.id, door.id, facts),
+      () => client.requestPull(holder.id, door.id, facts),
       () => client.openSink(holder.id, facts.blobId),
       () => storeOne(client, holder.id, facts, bytesOf("x")),
-      () => client.uploads(holder.id).look({ clientId: newClientId(), uploadId: newUploadId(holder.id) }),
+      () => client.uploads(holder.id).status({ clientId: newClientId(), uploadId: newUploadId(holder.id) }),
     ])
       await assert.rejects(call(), failsWith("peer-refused"), call.toString());
   });
@@ -144,7 +144,7 @@ test("A peer that is given up ends every call to it that is under way; the next 
   holder.holder.keep(facts, bytesOf("x"));
   // Connections that were kept are not used again either: bytes written to them went nowhere.
   await client.snapshotChunk(holder.id, undefined);
-  client.giveUp(holder.id);
+  client.abortCalls(holder.id);
   const { address } = ok(group.members.get(holder.id));
   let asked = 0;
   const everAsked = Promise.withResolvers<void>();
@@ -155,16 +155,16 @@ test("A peer that is given up ends every call to it that is under way; the next 
   const calls = [
     client.openSink(holder.id, newBlobId()),
     client.readBlob(holder.id, facts.blobId, { start: 0, end: 100_000 }, never),
-    client.askToPull(holder.id, door.id, facts),
+    client.requestPull(holder.id, door.id, facts),
     client.snapshotChunk(holder.id, undefined),
   ];
   const failed = Promise.all(calls.map((call) => assert.rejects(call, failsWith("peer-unreachable"))));
   await everAsked.promise;
-  client.giveUp(holder.id);
+  client.abortCalls(holder.id);
   await failed;
   ok(group.members.get(holder.id)).address = address;
   await client.snapshotChunk(holder.id, undefined);
-  client.giveUp(nodeId("n9"));
+  client.abortCalls(nodeId("n9"));
 });
 
 test("askToPull: the peer is asked by whom and for what, and may take longer than the deadline", async () => {
@@ -172,7 +172,7 @@ test("askToPull: the peer is asked by whom and for what, and may take longer tha
   const { door, holder } = await pair({ clock });
   holder.holder.beforePull = () => clock.outlast();
   const facts = factsOf(bytesOf("to be pulled"));
-  const staged = await door.client({ clock, deadlines: clock }).askToPull(holder.id, door.id, facts);
+  const staged = await door.client({ clock, deadlines: clock }).requestPull(holder.id, door.id, facts);
   assert.equal(staged, 77);
   assert.deepEqual(holder.holder.pulls, [{ from: door.id, facts }]);
 });
@@ -180,7 +180,7 @@ test("askToPull: the peer is asked by whom and for what, and may take longer tha
 test("askToPull: why the peer could not is told; trouble it had with a third node is not blamed on it", async () => {
   const { door, holder } = await pair();
   const facts = factsOf(bytesOf("to be pulled"));
-  const ask = () => door.client().askToPull(holder.id, door.id, facts);
+  const ask = () => door.client().requestPull(holder.id, door.id, facts);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(ask(), failsWith("not-enough-space"));
   holder.holder.refuseWith = new DepositoError("peer-unreachable", "n3 is gone");

@@ -8,7 +8,7 @@ import { DepositoError, type ErrorCode } from "../../node/base/errors.ts";
 import { newBlobId, newClientId, newUploadId } from "../../node/base/ids.ts";
 import { decodeMessage, encodeMessage, type Message } from "../../node/peers/exchange.ts";
 import { encodeFrame, type Frame, frameTypes } from "../../node/peers/frames.ts";
-import { SocketLine } from "../../node/peers/line.ts";
+import { SocketConnection } from "../../node/peers/line.ts";
 import { maxUnauthenticated } from "../../node/peers/unauthenticated-sockets.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { MemoryHolder } from "./support/memory-holder.ts";
@@ -23,7 +23,7 @@ async function called(changes?: NodeChanges, purpose: "calls" | "hello" = "calls
   const n1 = group.add("n1");
   const node = await start(group, "n2", changes);
   const socket = await dial(group, node, group.directory(n1), { purpose });
-  const line = new SocketLine(socket);
+  const line = new SocketConnection(socket);
   const waiting = new Map<number, (frame: Frame) => void>();
   line.listen({ frame: (frame) => waiting.get(frame.number)?.(frame), closed: () => undefined });
   let last = 0;

@@ -13,7 +13,7 @@ import { createMetrics } from "../../node/base/metrics.ts";
 import { MemberDirectory } from "../../node/consensus/member-directory.ts";
 import { encodeFrame, FrameDecoder, frameTypes } from "../../node/peers/frames.ts";
 import { wireVersion } from "../../node/peers/handshake.ts";
-import { DialedPeerStreams } from "../../node/peers/peer-streams.ts";
+import { SocketPeerStreams } from "../../node/peers/peer-streams.ts";
 import { encodeStreamFrame } from "../../node/peers/stream-frames.ts";
 import type { PeerDirectory, PeerFrame } from "../../node/peers/types.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -258,7 +258,7 @@ test("Streams: a peer that accepts and then stays silent is dialed anew", async 
     onward.once("data", (chunk: Buffer) => socket.write(chunk));
   });
   ok(group.members.get(n2)).address = { host: "127.0.0.1", port };
-  const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, bulkMs: 125 };
+  const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, maxBulkDelayMs: 125 };
   const { events } = streamsOf(group, n1, {}, timing);
   await events.until("connected", 2);
   assert.deepEqual(
@@ -348,7 +348,7 @@ test("Streams: what an acceptor says besides its pongs shows that it is there, a
     line.send(encodeStreamFrame(heartbeat(1)), "urgent");
     if (++pings === 6) enough.resolve();
   });
-  const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, bulkMs: 125 };
+  const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, maxBulkDelayMs: 125 };
   const { events } = streamsOf(group, n1, {}, timing);
   await enough.promise;
   assert.deepEqual(
@@ -406,7 +406,7 @@ for (const [version, second] of [
         done();
       },
     });
-    const streams = new DialedPeerStreams(options, undefined, () => Promise.resolve({ socket, version }));
+    const streams = new SocketPeerStreams(options, undefined, () => Promise.resolve({ socket, version }));
     atEnd(() => streams.close());
     await events.until("connected");
     for (const wallMs of [1, 2]) streams.send(n2, { type: "status", status: nodeStatus(n1, { wallMs }) });
@@ -421,7 +421,7 @@ test("Streams: an update that is malformed, or follows no status that was unders
   const socket = await dial(group, two, group.directory(n1));
   const status = encodeStreamFrame({ type: "status", status: nodeStatus(n1) });
   const update = (freeBytes: number) =>
-    encodeStreamFrame({ type: "status-update", update: { wallMs: 1, doorAtMs: 1, freeBytes } });
+    encodeStreamFrame({ type: "status-update", update: { wallMs: 1, trafficAtMs: 1, freeBytes } });
   const malformed = [update(Number.NaN), update(-1), encodeFrame("status-update", 0, Buffer.alloc(23))];
   const unknownStatus = encodeFrame("status", 0, Buffer.of(1));
   const frames = [update(2), status, ...malformed, unknownStatus, update(3), encodeStreamFrame(heartbeat(1))];

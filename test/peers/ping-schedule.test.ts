@@ -6,7 +6,7 @@ import { PingSchedule } from "../../node/peers/ping-schedule.ts";
 function actions(between: (schedule: PingSchedule, action: string) => void): string {
   const schedule = new PingSchedule(2);
   schedule.tick();
-  schedule.answered();
+  schedule.noteResponse();
   const all: string[] = [];
   while (all.length < 7 && all.at(-1) !== "give-up") {
     const action = schedule.tick();
@@ -17,7 +17,9 @@ function actions(between: (schedule: PingSchedule, action: string) => void): str
 }
 
 test("Pings: an idle stream to a peer that is heard is pinged at every fifth tick", () => {
-  const both = actions((schedule, action) => (action === "ping" ? schedule.answered() : schedule.peerHeard()));
+  const both = actions((schedule, action) =>
+    action === "ping" ? schedule.noteResponse() : schedule.notePeerActivity(),
+  );
   assert.equal(both, "skip skip skip skip ping skip skip");
 });
 
@@ -30,12 +32,12 @@ test("Pings: a peer that falls silent is given up at the third tick, and only af
 
 test("Pings: a broken stream is given up although the peer's own works, and sooner if it is used", () => {
   assert.equal(
-    actions((schedule) => schedule.peerHeard()),
+    actions((schedule) => schedule.notePeerActivity()),
     "skip skip skip skip ping ping give-up",
   );
   const used = actions((schedule) => {
-    schedule.peerHeard();
-    schedule.used();
+    schedule.notePeerActivity();
+    schedule.noteTraffic();
   });
   assert.equal(used, "skip ping ping give-up");
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
-import type { BlobFacts } from "../../node/catalog/types.ts";
+import type { BlobInfo } from "../../node/catalog/types.ts";
 import { maxBlobsPerRead } from "../../node/peers/types.ts";
 import { factsOf } from "./support/nodes.ts";
 import { always, answerInPlaceOf, bytesOf, failsWith, never, pair } from "./support/pair.ts";
@@ -9,14 +9,14 @@ import { always, answerInPlaceOf, bytesOf, failsWith, never, pair } from "./supp
 const blobs = ["one", "two", "three"].map((text) => factsOf(bytesOf(text)));
 
 test("Proofs: a peer is told which replicas to read, and its verdicts come back in their order", async () => {
-  const asked: BlobFacts[] = [];
+  const asked: BlobInfo[] = [];
   const { door, holder } = await pair({
     prove: async (facts) => {
       asked.push(...facts);
       return facts.map((_, at) => at !== 1);
     },
   });
-  assert.deepEqual(await door.client().prove(holder.id, blobs, never), [true, false, true]);
+  assert.deepEqual(await door.client().verify(holder.id, blobs, never), [true, false, true]);
   assert.deepEqual(asked, blobs);
 });
 
@@ -32,7 +32,7 @@ test("Proofs: a holder stops reading when its peer has gone", async () => {
     },
   });
   const asking = new AbortController();
-  const proof = door.client().prove(holder.id, blobs, asking.signal);
+  const proof = door.client().verify(holder.id, blobs, asking.signal);
   const failed = assert.rejects(proof, failsWith("no-quorum"));
   await begun.promise;
   asking.abort(new DepositoError("no-quorum", "this node is stopping"));
@@ -42,8 +42,8 @@ test("Proofs: a holder stops reading when its peer has gone", async () => {
 
 test("Proofs: a question about too many replicas, and an answer about too few, are refused", async () => {
   const { group, door, holder } = await pair();
-  const many = Array.from({ length: maxBlobsPerRead + 1 }, () => blobs[0] as BlobFacts);
-  await assert.rejects(door.client().prove(holder.id, many, never), DepositoError);
+  const many = Array.from({ length: maxBlobsPerRead + 1 }, () => blobs[0] as BlobInfo);
+  await assert.rejects(door.client().verify(holder.id, many, never), DepositoError);
   await answerInPlaceOf(group, holder.id, always([true, true]));
-  await assert.rejects(door.client().prove(holder.id, blobs, never), failsWith("peer-refused"));
+  await assert.rejects(door.client().verify(holder.id, blobs, never), failsWith("peer-refused"));
 });

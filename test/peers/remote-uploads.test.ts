@@ -4,11 +4,11 @@ import { DepositoError, type ErrorCode } from "../../node/base/errors.ts";
 import { newClientId, newUploadId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { UploadHolder, UploadPart, UploadState } from "../../node/storage/uploads/upload-holder.ts";
-import type { UploadFacts } from "../../node/storage/uploads/upload-record.ts";
+import type { UploadInfo } from "../../node/storage/uploads/upload-record.ts";
 import { bytesOf, failsWith, pair } from "./support/pair.ts";
 
 const clientId = newClientId();
-const facts: UploadFacts = {
+const facts: UploadInfo = {
   clientId,
   name: parseFileName("a/ö.txt"),
   sizeBytes: 10,
@@ -30,7 +30,7 @@ async function peer(state: Partial<UploadState> = {}) {
   };
   const uploads: UploadHolder = {
     create: answer,
-    look: answer,
+    status: answer,
     append: async (key, { offset, checksum, bytes }) => {
       let text = "";
       for await (const chunk of bytes) text += Buffer.from(chunk).toString();
@@ -53,7 +53,7 @@ test("Uploads of a peer: what is asked arrives there as it was meant, and the an
   const end = { type: "refused", code: "precondition-failed", detail: "it is there" } as const;
   const { remote, key, asked, parts } = await peer({ end });
   assert.deepEqual((await remote.create(facts)).end, end);
-  assert.equal((await remote.look(key)).offset, 4);
+  assert.equal((await remote.status(key)).offset, 4);
   const checksum = { algorithm: "sha1", digest: "a+b/c=" } as const;
   async function* bytes(): AsyncGenerator<Uint8Array> {
     yield bytesOf("01");
@@ -69,14 +69,14 @@ const codes: readonly ErrorCode[] = ["upload-not-found", "upload-conflict", "che
 for (const code of [...codes, "too-many-requests", "invalid-header", "size-mismatch"] as const) {
   test(`Uploads of a peer: ${code} means the same here`, async () => {
     const { remote, key, uploads } = await peer();
-    Object.assign(uploads, { look: () => Promise.reject(new DepositoError(code, "why")) });
-    await assert.rejects(remote.look(key), failsWith(code));
+    Object.assign(uploads, { status: () => Promise.reject(new DepositoError(code, "why")) });
+    await assert.rejects(remote.status(key), failsWith(code));
   });
 }
 
 test("Uploads of a peer: what the client did wrong is said as if this node had seen it", async () => {
   const { remote, key, uploads } = await peer();
   const wrong = new DepositoError("checksum-mismatch", "the part has another checksum");
-  Object.assign(uploads, { look: () => Promise.reject(wrong) });
-  await assert.rejects(remote.look(key), { message: "the part has another checksum" });
+  Object.assign(uploads, { status: () => Promise.reject(wrong) });
+  await assert.rejects(remote.status(key), { message: "the part has another checksum" });
 });

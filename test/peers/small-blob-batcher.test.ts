@@ -8,7 +8,7 @@ test("Batches of small blobs share a request, are never split, and each gets its
   const requests: number[] = [];
   const batcher = new SmallBlobBatcher({
     maxBytes: 50,
-    post: async (blobs) => {
+    send: async (blobs) => {
       requests.push(blobs.length);
       return blobs.map((_, at) => staged(at));
     },

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
 import { hasCode } from "../../node/base/errors.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
-import { CallLine } from "../../node/peers/call-lines.ts";
+import { CallConnection } from "../../node/peers/call-lines.ts";
 import { dial } from "../../node/peers/handshake.ts";
-import { SocketLine } from "../../node/peers/line.ts";
+import { SocketConnection } from "../../node/peers/line.ts";
 import { factsOf, ok } from "./support/nodes.ts";
 import { bytesOf, failsWith, handshakeOf, never, pair } from "./support/pair.ts";
 import { storeOne } from "./support/store-one.ts";
@@ -61,7 +61,7 @@ test("storeSmall: when the peer is given up, what waits fails with what is under
     failed.push(assert.rejects(storeOne(client, holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable")));
     await new Promise(setImmediate);
   }
-  client.giveUp(holder.id);
+  client.abortCalls(holder.id);
   await Promise.all(failed);
   gate.resolve();
   const bytes = bytesOf("after it");
@@ -100,10 +100,13 @@ test("storeSmall: a peer gets the checksums that are known, and an older door, w
   await Promise.all(stored.map(([bytes, checksum]) => storeOne(client, holder.id, factsOf(bytes), bytes, checksum)));
   const [peer] = group.directory(door.id).peers();
   const dialed = { to: holder.id, address: ok(peer).address, purpose: "calls", signal: never } as const;
-  const line = new SocketLine((await dial(handshakeOf(group.directory(door.id)), dialed)).socket);
-  const calls = new CallLine({ peer: "n2", line, use: "own", clock: systemClock });
+  const connection = new SocketConnection((await dial(handshakeOf(group.directory(door.id)), dialed)).socket);
+  const calls = new CallConnection({ peer: "n2", connection, kind: "own", clock: systemClock });
   const { blobId, sizeBytes, sha256 } = factsOf(last);
-  assert.deepEqual((await calls.call("store", [[blobId, sizeBytes, sha256]], { bytes: [last] }).last).args, [3]);
+  assert.deepEqual(
+    (await calls.call("store", [[blobId, sizeBytes, sha256]], { bytes: [last] }).finalMessage).args,
+    [3],
+  );
   calls.close(new Error("done"));
   assert.deepEqual(holder.holder.checksums, [0xffffffff, undefined, undefined]);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Packr } from "msgpackr";
 import { logIndex, newBlobId } from "../../node/base/ids.ts";
-import { noDelays } from "../../node/depot/door-tally.ts";
+import { emptyHistogram } from "../../node/depot/door-tally.ts";
 import type { ConsensusReport } from "../../node/peers/status.ts";
 import { decodeStatus, encodeStatus } from "../../node/peers/status.ts";
 import { freeBytesOf } from "../../node/storage/system/files.ts";
@@ -66,7 +66,7 @@ test("Statuses: peers understand a node whose file system grows without a limit,
 test("Statuses: what the leader of five busy nodes tells once a second, its door included, is below 1.5 KiB", () => {
   const most = Number.MAX_SAFE_INTEGER;
   const matchIndex = logIndex(most);
-  const millions = noDelays().map((_, place) => (place < 20 ? 5_000_000 : 0));
+  const millions = emptyHistogram().map((_, place) => (place < 20 ? 5_000_000 : 0));
   const busy = nodeStatus(nodeId("node-number-1"), {
     api: { host: "node-number-1.cluster.example", port: 65_535 },
     match: matchIndex,

@@ -73,7 +73,7 @@ test("TermRuns: answers for every index what the plain list of terms would", () 
       let expected: number | undefined;
       for (let index = base; index <= Math.min(askedIndex, terms.length - 1); index += 1)
         if ((terms[index] ?? 0) <= askedTerm) expected = index;
-      assert.equal(runs.lastNotBeyond(logIndex(askedIndex), term(askedTerm))?.index, expected);
+      assert.equal(runs.findConflictByTerm(logIndex(askedIndex), term(askedTerm))?.index, expected);
     }),
     { numRuns: 500 },
   );
@@ -98,11 +98,11 @@ test("Configuration: comes back from its bytes as it was; anything else is refus
 
 test("Configuration: the history goes back as far as anything may be truncated", () => {
   const history = new ConfigurationHistory(logIndex(2), configurationOf({ voters: [n1] }));
-  history.adopt([
+  history.append([
     configurationEntry(5, 1, { voters: [n1], learners: [n2] }),
     configurationEntry(7, 1, { voters: [n1, n2], outgoing: [n1] }),
   ]);
-  history.settleThrough(logIndex(6));
+  history.compactThrough(logIndex(6));
   history.truncateFrom(logIndex(7));
   assert.deepEqual([history.currentIndex, history.current.learners], [5, [n2]]);
   assert.throws(() => history.truncateFrom(logIndex(5)), { name: "InvariantError" });
@@ -110,14 +110,14 @@ test("Configuration: the history goes back as far as anything may be truncated",
 
 test("Progress: a refusal that is older than what is known changes nothing", () => {
   const progress = new Progress({ nextIndex: logIndex(9), maxInflight: 4 });
-  progress.matched(logIndex(8), logIndex(0));
-  assert.equal(progress.rejected(logIndex(6), logIndex(9), logIndex(9)), false);
+  progress.onMatched(logIndex(8), logIndex(0));
+  assert.equal(progress.onRejected(logIndex(6), logIndex(9), logIndex(9)), false);
   assert.deepEqual([progress.state, progress.nextIndex], ["replicate", 9]);
 });
 
 test("Progress: a follower whose log is shorter than it acknowledged is probed from where it ends", () => {
   const progress = new Progress({ nextIndex: logIndex(9), maxInflight: 4 });
-  progress.matched(logIndex(8), logIndex(0));
-  assert.equal(progress.rejected(logIndex(8), logIndex(5), logIndex(5)), true);
+  progress.onMatched(logIndex(8), logIndex(0));
+  assert.equal(progress.onRejected(logIndex(8), logIndex(5), logIndex(5)), true);
   assert.deepEqual([progress.state, progress.matchIndex, progress.nextIndex], ["probe", 0, 6]);
 });

@@ -35,7 +35,7 @@ export class Checker {
   stepped(node: SimNode, input: Input, effects: Effects): void {
     const { role } = node.alive.status();
     const life = this.#lifeOf(node.alive);
-    assert.equal(effects.contradicted, undefined, `${node.id} has committed what its leader lacks`);
+    assert.equal(effects.committedConflict, undefined, `${node.id} has committed what its leader lacks`);
     if (input.type === "read") this.#reads.set(`${node.id} ${input.position}`, this.#highestCommitted);
     this.#checkTerm(node, life);
     this.#checkCommit(node, life, effects);

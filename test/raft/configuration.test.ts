@@ -3,17 +3,17 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
 import { isJoint, membersOf } from "../../node/raft/configuration.ts";
-import { finalStep, firstStep, isAsWanted, mayFollow } from "../../node/raft/configuration-change.ts";
+import { beginChange, hasMembers, isValidTransition, leaveJoint } from "../../node/raft/configuration-change.ts";
 import { ConfigurationHistory } from "../../node/raft/configuration-history.ts";
 import { isQuorum } from "../../node/raft/quorum.ts";
-import type { Configuration, WantedMembers } from "../../node/raft/types.ts";
+import type { Configuration, DesiredMembers } from "../../node/raft/types.ts";
 import { configurationEntry, configurationOf, n1, n2, n3, n4, node } from "./support.ts";
 
 const nodeCount = 6;
 const allNodes = Array.from({ length: nodeCount }, (_, place) => node(place + 1));
 
 /** Any members: each node is a voter, a learner, or neither; at least one voter. */
-const members: fc.Arbitrary<WantedMembers> = fc
+const members: fc.Arbitrary<DesiredMembers> = fc
   .tuple(
     fc.array(fc.nat(2), { minLength: nodeCount, maxLength: nodeCount }),
     fc.shuffledSubarray([...allNodes], { minLength: nodeCount }),
@@ -39,14 +39,14 @@ test("Configuration: from any members to any others, every quorum of each step m
   fc.assert(
     fc.property(members, members, (from, wanted) => {
       const before = configurationOf(from);
-      const first = firstStep(before, wanted);
-      assert.ok(mayFollow(before, first) && alwaysMeet(before, first));
-      const last = isJoint(first) ? finalStep(first) : first;
-      assert.ok(alwaysMeet(first, last) && isAsWanted(last, wanted));
-      if (isJoint(first)) assert.ok(mayFollow(first, last));
+      const first = beginChange(before, wanted);
+      assert.ok(isValidTransition(before, first) && alwaysMeet(before, first));
+      const last = isJoint(first) ? leaveJoint(first) : first;
+      assert.ok(alwaysMeet(first, last) && hasMembers(last, wanted));
+      if (isJoint(first)) assert.ok(isValidTransition(first, last));
       assert.equal(
         isJoint(first),
-        !isAsWanted(configurationOf({ ...from, learners: [] }), { ...wanted, learners: [] }),
+        !hasMembers(configurationOf({ ...from, learners: [] }), { ...wanted, learners: [] }),
       );
     }),
     { numRuns: 200 },
@@ -56,7 +56,7 @@ test("Configuration: from any members to any others, every quorum of each step m
 test("Configuration: while it is joint, every node is a member that was one before or shall be one, but learners that leave", () => {
   fc.assert(
     fc.property(members, members, (from, wanted) => {
-      const first = firstStep(configurationOf(from), wanted);
+      const first = beginChange(configurationOf(from), wanted);
       const expected = isJoint(first) ? [...from.voters] : [];
       assert.deepEqual(new Set(membersOf(first)), new Set([...expected, ...wanted.voters, ...wanted.learners]));
       for (const learner of first.learners)
@@ -70,7 +70,7 @@ test("Configuration: one whose quorums could miss those of the last may not foll
     fc.property(members, members, members, fc.boolean(), fc.boolean(), (a, b, c, isFirstJoint, isNextJoint) => {
       const first = configurationOf({ voters: a.voters, outgoing: isFirstJoint ? b.voters : [] });
       const next = configurationOf({ voters: c.voters, outgoing: isNextJoint ? b.voters : [] });
-      if (mayFollow(first, next)) assert.ok(alwaysMeet(first, next));
+      if (isValidTransition(first, next)) assert.ok(alwaysMeet(first, next));
     }),
     { numRuns: 300 },
   );
@@ -79,19 +79,19 @@ test("Configuration: one whose quorums could miss those of the last may not foll
 test("Configuration: no voters may be exchanged at once, and none in the middle of a change", () => {
   const three = configurationOf({ voters: [n1, n2, n3] });
   const joint = configurationOf({ voters: [n1, n2, n4], outgoing: [n1, n2, n3] });
-  assert.equal(mayFollow(three, configurationOf({ voters: [n1, n2, n4] })), false);
-  assert.equal(mayFollow(three, configurationOf({ voters: [n1, n4], outgoing: [n1, n2] })), false);
-  assert.equal(mayFollow(joint, three), false);
-  assert.equal(mayFollow(joint, configurationOf({ voters: [n1, n4], outgoing: [n1, n2, n4] })), false);
-  assert.equal(mayFollow(configurationOf({}), joint), true, "a blank node knows of no other");
-  assert.throws(() => firstStep(joint, { voters: [n1], learners: [] }), { name: "InvariantError" });
-  assert.throws(() => finalStep(three), { name: "InvariantError" });
+  assert.equal(isValidTransition(three, configurationOf({ voters: [n1, n2, n4] })), false);
+  assert.equal(isValidTransition(three, configurationOf({ voters: [n1, n4], outgoing: [n1, n2] })), false);
+  assert.equal(isValidTransition(joint, three), false);
+  assert.equal(isValidTransition(joint, configurationOf({ voters: [n1, n4], outgoing: [n1, n2, n4] })), false);
+  assert.equal(isValidTransition(configurationOf({}), joint), true, "a blank node knows of no other");
+  assert.throws(() => beginChange(joint, { voters: [n1], learners: [] }), { name: "InvariantError" });
+  assert.throws(() => leaveJoint(three), { name: "InvariantError" });
 });
 
 test("Configuration: a log entry that does not follow from the last is refused", () => {
   const history = new ConfigurationHistory(logIndex(1), configurationOf({ voters: [n1, n2, n3] }));
-  assert.throws(() => history.adopt([configurationEntry(2, 1, { voters: [n1, n4] })]), { name: "InvariantError" });
-  assert.throws(() => history.adopt([configurationEntry(1, 1, { voters: [n1, n2, n3] })]), { name: "InvariantError" });
+  assert.throws(() => history.append([configurationEntry(2, 1, { voters: [n1, n4] })]), { name: "InvariantError" });
+  assert.throws(() => history.append([configurationEntry(1, 1, { voters: [n1, n2, n3] })]), { name: "InvariantError" });
 });
 
 test("Configuration: the history shows what a plain list of all entries would, whatever is truncated and settled", () => {
@@ -108,7 +108,7 @@ test("Configuration: the history shows what a plain list of all entries would, w
         if (kind === "adopt") {
           last += 1 + by;
           indexes.push(last);
-          history.adopt([configurationEntry(last, 1, { voters, learners: learnersOf(last) })]);
+          history.append([configurationEntry(last, 1, { voters, learners: learnersOf(last) })]);
         } else if (kind === "truncate" && last - by > settled) {
           last -= by;
           indexes = indexes.filter((index) => index < last);
@@ -116,7 +116,7 @@ test("Configuration: the history shows what a plain list of all entries would, w
           last -= 1;
         } else if (kind === "settle" && settled + by <= last) {
           settled += by;
-          history.settleThrough(logIndex(settled));
+          history.compactThrough(logIndex(settled));
         }
         assert.equal(history.currentIndex, indexes.at(-1));
         for (let commit = settled; commit <= last; commit += 1) {

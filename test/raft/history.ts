@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
 import { isJoint, membersOf } from "../../node/raft/configuration.ts";
-import type { Configuration, WantedMembers } from "../../node/raft/types.ts";
+import type { Configuration, DesiredMembers } from "../../node/raft/types.ts";
 import { Checker } from "./checker.ts";
 import { Cluster } from "./cluster.ts";
 import type { Disk, SimNode } from "./sim-node.ts";
@@ -82,7 +82,7 @@ export class History {
       }
   }
 
-  chance(probability: number): boolean {
+  happens(probability: number): boolean {
     return this.random() < probability;
   }
 
@@ -125,23 +125,23 @@ export class History {
       (each) => each === victim || (each.hasPromised && !each.disk.isClaimLost),
     );
     const mayLose = this.#losers === "many" || areOthersWhole;
-    const logWrites = mayLose && this.chance(0.4) ? 1 + this.below(4) : 0;
-    const slot = mayLose && this.chance(0.15);
+    const logWrites = mayLose && this.happens(0.4) ? 1 + this.below(4) : 0;
+    const slot = mayLose && this.happens(0.15);
     victim.crashAnd(() => writes.lose({ logWrites, slot, catalogWrites: this.below(5) }));
     if (logWrites > 0 || slot) this.losses += 1;
   }
 
   /** Catalogs take no more entries for a while, or do again. */
   changeRoom(): void {
-    for (const writes of this.#stored.values()) writes.hasRoom = this.chance(0.7);
+    for (const writes of this.#stored.values()) writes.hasRoom = this.happens(0.7);
   }
 
   crash(victim: SimNode): void {
     const stored = this.#stored.get(victim.id);
     if (stored !== undefined) return this.#crashStored(victim, stored);
-    const forgets = victim.id === this.faults.forgetful && victim.hasPromised && this.chance(0.5);
+    const forgets = victim.id === this.faults.forgetful && victim.hasPromised && this.happens(0.5);
     if (!forgets) victim.crash();
-    else if (this.chance(0.5) || !victim.crashAndRevert()) victim.crashAndLose(this.below(1 + this.below(8)));
+    else if (this.happens(0.5) || !victim.crashAndRevert()) victim.crashAndLose(this.below(1 + this.below(8)));
   }
 
   trim(target: SimNode): void {
@@ -172,7 +172,7 @@ export class History {
     }
   }
 
-  #drawMembers({ voters, learners }: Configuration): WantedMembers {
+  #drawMembers({ voters, learners }: Configuration): DesiredMembers {
     const chosen = this.pick(this.ids) ?? n1;
     const without = (from: readonly NodeId[]) => from.filter((each) => each !== chosen);
     const kind = this.random();
@@ -182,7 +182,7 @@ export class History {
     if (kind < 0.75) return { voters: [...without(voters), ...learners.slice(0, 1)], learners: learners.slice(1) };
     if (kind < 0.8) return { voters: [...without(voters), chosen], learners: without(learners) };
     if (kind < 0.9 && learners.length > 0) return { voters: learners, learners: voters };
-    const rest = this.ids.filter(() => this.chance(0.7));
+    const rest = this.ids.filter(() => this.happens(0.7));
     return {
       voters: rest.filter((id) => voters.includes(id) || learners.includes(id)),
       learners: rest.filter((id) => !voters.includes(id) && !learners.includes(id)),
@@ -206,13 +206,13 @@ export class History {
     const { cluster } = this;
     this.#heal();
     const isWhole = ({ alive }: SimNode) => {
-      const { lostPromises, leader } = alive.status();
-      return !lostPromises && leader !== undefined && leader === cluster.leader?.id;
+      const { lostAcks, leader } = alive.status();
+      return !lostAcks && leader !== undefined && leader === cluster.leader?.id;
     };
     for (let turn = 0; !cluster.running.every(isWhole); turn += 1) {
       assert.ok(turn < 1000, `the quiet group does not recover: ${this.#sayNodes()}`);
       // Every node reads until it is answered, before it calls itself ready.
-      for (const { id, alive } of cluster.running) if (alive.status().lostPromises) cluster.read(id);
+      for (const { id, alive } of cluster.running) if (alive.status().lostAcks) cluster.read(id);
       cluster.run(20);
       this.installSnapshots();
     }
@@ -234,8 +234,8 @@ export class History {
   #sayNodes(): string {
     return this.cluster.running
       .map(({ id, alive, disk }) => {
-        const { role, term, last, lostPromises } = alive.status();
-        const lost = lostPromises ? `, promised ${disk.promised.index}@${disk.promised.term}` : "";
+        const { role, term, last, lostAcks } = alive.status();
+        const lost = lostAcks ? `, promised ${disk.promised.index}@${disk.promised.term}` : "";
         return `${id} ${role} in ${term}, log to ${last.index}@${last.term}${lost}`;
       })
       .join("; ");
@@ -258,7 +258,7 @@ export class History {
       cluster.run(100);
       const isRead = each.confirmedReads.some((read) => read.position === position);
       assert.ok(isRead, `${each.id} cannot read`);
-      assert.equal(each.alive.status().lostPromises, false, `${each.id} is not refilled`);
+      assert.equal(each.alive.status().lostAcks, false, `${each.id} is not refilled`);
     }
   }
 

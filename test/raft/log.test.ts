@@ -65,10 +65,10 @@ test("RaftLog: shows what a plain list would, whatever is appended, rewritten, s
           plain.write(entries);
         } else if (kind === "sync") {
           const synced = plain.sync();
-          if (synced !== undefined) log.syncedThrough({ index: synced.index, term: synced.term });
+          if (synced !== undefined) log.markSynced({ index: synced.index, term: synced.term });
         } else if (kind === "apply") {
           plain.applied = Math.min(plain.applied + by, log.persisted);
-          log.appliedThrough(logIndex(plain.applied));
+          log.markApplied(logIndex(plain.applied));
         } else {
           plain.base = Math.min(plain.base + by, plain.applied);
           log.trimThrough(logIndex(plain.base));

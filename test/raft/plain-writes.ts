@@ -1,5 +1,5 @@
 import type { Term } from "../../node/base/ids.ts";
-import { isAtLeast } from "../../node/raft/log-position.ts";
+import { isUpToDateWith } from "../../node/raft/log-position.ts";
 import type { Entry, LogPosition } from "../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
 
@@ -31,14 +31,14 @@ export class PlainWrites implements DiskWrites {
     const write = this.#waiting.shift();
     if (write === undefined) return undefined;
     const disk = this.#disk;
-    const hadPromised = isAtLeast(this.#last, disk.promised);
+    const hadPromised = isUpToDateWith(this.#last, disk.promised);
     if (write.hardState !== undefined) disk.hardState = write.hardState;
     const first = write.append[0];
     if (first !== undefined) {
       if (first.index <= this.#last.index) this.#replaced = { from: first.index, entries: disk.entries };
       disk.entries = [...disk.entries.filter(({ index }) => index < first.index), ...write.append];
     }
-    if (hadPromised || isAtLeast(this.#last, disk.promised)) disk.promised = this.#last;
+    if (hadPromised || isUpToDateWith(this.#last, disk.promised)) disk.promised = this.#last;
     disk.commitIndex = write.commitIndex ?? disk.commitIndex;
     return write;
   }

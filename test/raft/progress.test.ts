@@ -31,12 +31,12 @@ class Pair {
   /** Sends what may be sent, at most three entries at a time. */
   send(): void {
     const { progress } = this;
-    for (let sent = 0; progress.maySend(logIndex(lastIndex)); sent += 1) {
+    for (let sent = 0; progress.canSend(logIndex(lastIndex)); sent += 1) {
       assert.ok(sent <= maxInflight + 1, "the window has no end");
       const previous = progress.nextIndex - 1;
       const count = progress.isWindowFull ? 0 : Math.min(3, lastIndex - previous);
       this.appends.push({ previous, count });
-      progress.sent(count, this.nowMs, 0);
+      progress.onAppendSent(count, this.nowMs, 0);
     }
   }
 
@@ -52,9 +52,9 @@ class Pair {
   hear(answer: Answer): void {
     const { progress } = this;
     const before = progress.matchIndex;
-    if ("matched" in answer) progress.matched(logIndex(answer.matched), logIndex(0));
+    if ("matched" in answer) progress.onMatched(logIndex(answer.matched), logIndex(0));
     // The follower's surplus entries are of older terms, so its guess is where the logs agree, or above.
-    else progress.rejected(logIndex(answer.rejected), logIndex(Math.max(this.agreed, 0)), logIndex(answer.end));
+    else progress.onRejected(logIndex(answer.rejected), logIndex(Math.max(this.agreed, 0)), logIndex(answer.end));
     assert.ok(progress.matchIndex >= before || "rejected" in answer, "a match is never taken back by another match");
   }
 
@@ -78,15 +78,15 @@ test("Progress: whatever is lost, doubled or late, it never believes more than i
       for (const { kind, place, fate } of events) {
         pair.nowMs += 10;
         if (kind === "send") pair.send();
-        if (kind === "beat") pair.progress.answered(1, pair.nowMs, 50, logIndex(lastIndex));
-        if (kind === "break") pair.progress.unreachable();
+        if (kind === "beat") pair.progress.onHeartbeatResponse(1, pair.nowMs, 50, logIndex(lastIndex));
+        if (kind === "break") pair.progress.onUnreachable();
         if (kind === "receive") for (const each of take(pair.appends, place, fate)) pair.receive(each);
         if (kind === "hear") for (const each of take(pair.answers, place, fate)) pair.hear(each);
         pair.check();
       }
       for (let round = 0; round < 100; round += 1) {
         pair.nowMs += 100;
-        pair.progress.answered(1, pair.nowMs, 50, logIndex(lastIndex));
+        pair.progress.onHeartbeatResponse(1, pair.nowMs, 50, logIndex(lastIndex));
         pair.send();
         for (const each of pair.appends.splice(0)) pair.receive(each);
         for (const each of pair.answers.splice(0)) pair.hear(each);

@@ -81,7 +81,7 @@ function lose(
 for (const voters of [3, 5]) {
   test(`Losses: whatever one disk of ${voters} loses at a time, the group stays safe and commits again`, () => {
     lose({ voters, losers: "one" }, 25, (history) => {
-      if (history.chance(0.5)) wander(history, 1000);
+      if (history.happens(0.5)) wander(history, 1000);
       else reigns(history, 60);
       history.end();
     });
@@ -96,7 +96,7 @@ for (const voters of [3, 5]) {
 
   test(`Losses: whatever all disks of ${voters} lose, no node leads that lacks a committed entry`, () => {
     lose({ voters, losers: "many" }, 20, (history) => {
-      if (history.chance(0.3)) wander(history, 1000);
+      if (history.happens(0.3)) wander(history, 1000);
       else reigns(history, 60);
       history.endSafely();
     });

@@ -21,9 +21,9 @@ import {
   voteRequest,
 } from "./support.ts";
 
-/** n1 acknowledged up to `promised`, and holds `terms` of it. */
-function doubtful(terms: readonly number[], promised: LogPosition, setup: Setup = {}): Solo {
-  return new Solo({ terms, promised, ...setup });
+/** n1 acknowledged up to `acknowledged`, and holds `terms` of it. */
+function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): Solo {
+  return new Solo({ terms, acknowledged, ...setup });
 }
 
 test("Recovery: what was applied before a restart is not handed out again, the rest is, once it is known committed", () => {
@@ -62,24 +62,24 @@ test("LostPromises: the node stands for no election, not even when asked to or a
 test("LostPromises: within the term it promised in, its log must reach the index again", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 4 }));
-  assert.equal(solo.core.status().lostPromises, true, "the leader may count it for 5");
+  assert.equal(solo.core.status().lostAcks, true, "the leader may count it for 5");
   solo.receive(n2, appendRequest({ term: 1, previous: at(4, 1), entries: entriesOf([1], 5), commit: 4 }));
-  assert.equal(solo.core.status().lostPromises, false);
+  assert.equal(solo.core.status().lostAcks, false);
 });
 
 test("LostPromises: one entry of a later term than it promised in is enough, and it must be synced", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.sync = false;
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1, 2], 3) }));
-  assert.equal(solo.core.status().lostPromises, true);
+  assert.equal(solo.core.status().lostAcks, true);
   solo.step({ type: "log-persisted", last: at(4, 2) });
-  assert.equal(solo.core.status().lostPromises, false);
+  assert.equal(solo.core.status().lostAcks, false);
 });
 
 test("LostPromises: a later term alone is not enough: the leader's entries up to a later one must be here", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1], 3) }));
-  assert.equal(solo.core.status().lostPromises, true);
+  assert.equal(solo.core.status().lostAcks, true);
 });
 
 /** n1 cannot know how far it promised, and is told by n2, the leader of its term, that there are `ends` entries. */
@@ -93,11 +93,11 @@ function told(ends: number, terms: readonly number[]): Solo {
 }
 
 test("LostPromises: where even the promises are unknown, they are as many as the leader of that term has entries", () => {
-  assert.equal(told(2, [1, 1]).core.status().lostPromises, false);
+  assert.equal(told(2, [1, 1]).core.status().lostAcks, false);
   const solo = told(3, [1, 1]);
-  assert.equal(solo.core.status().lostPromises, true);
+  assert.equal(solo.core.status().lostAcks, true);
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1], 3) }));
-  assert.equal(solo.core.status().lostPromises, false);
+  assert.equal(solo.core.status().lostAcks, false);
 });
 
 test("LostPromises: what a leader said before the node asked, or in another term, tells nothing of unknown promises", () => {
@@ -105,12 +105,12 @@ test("LostPromises: what a leader said before the node asked, or in another term
   const late = doubtful([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
   late.receive(n2, heartbeat({ term: 1 }));
   late.receive(n2, { ...answer, term: term(1), position: 6 });
-  assert.equal(late.core.status().lostPromises, true);
+  assert.equal(late.core.status().lostAcks, true);
   const other = doubtful([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
   other.receive(n2, heartbeat({ term: 2 }));
   other.step({ type: "read", position: 7 });
   other.receive(n2, { ...answer, term: term(2), position: 7 });
-  assert.equal(other.core.status().lostPromises, true);
+  assert.equal(other.core.status().lostAcks, true);
 });
 
 test("LostPromises: a node with a damaged record of its promises leaves the leader alone, and counts again once it has asked", () => {
@@ -119,10 +119,10 @@ test("LostPromises: a node with a damaged record of its promises leaves the lead
   cluster.at(n3).disk.isClaimLost = true;
   cluster.restart(n3);
   cluster.run(3 * heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().lostPromises, true);
+  assert.equal(cluster.at(n3).alive.status().lostAcks, true);
   cluster.read(n3);
   cluster.run(heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().lostPromises, false);
+  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
   assert.deepEqual([cluster.leader?.id, cluster.at(n1).alive.status().term], [n1, 1]);
 });
 
@@ -143,7 +143,7 @@ test("LostPromises: two voters refill each other's losses while the third leads,
   cluster.heal();
   cluster.run(electionTimeoutMs);
   assert.deepEqual(
-    cluster.running.map(({ alive }) => [alive.status().lostPromises, alive.status().leader, alive.status().term]),
+    cluster.running.map(({ alive }) => [alive.status().lostAcks, alive.status().leader, alive.status().term]),
     [n1, n1, n1].map((leader) => [false, leader, 1]),
   );
 });
@@ -164,10 +164,10 @@ test("LostPromises: an idle leader that believes in the lost entries sends them 
   cluster.run(2 * heartbeatMs);
   cluster.at(n3).crashAndLose(3);
   cluster.restart(n3);
-  assert.equal(cluster.at(n3).alive.status().lostPromises, true);
+  assert.equal(cluster.at(n3).alive.status().lostAcks, true);
   cluster.run(6 * heartbeatMs);
   assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.at(n3).alive.status().lostPromises, false);
+  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
 });
 
 test("LostPromises: older entries that are back in the place of lost ones are not taken for committed", () => {
@@ -201,7 +201,7 @@ test("LostPromises: a disk that forgets what it wrote over older entries applies
   cluster.restart(n3);
   cluster.run(6 * heartbeatMs);
   assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.at(n3).alive.status().lostPromises, false);
+  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
 });
 
 test("LostPromises: an entry committed by counting the node survives its loss", () => {

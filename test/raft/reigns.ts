@@ -15,7 +15,7 @@ export function reigns(history: History, count: number): void {
   let age = drawAge(history);
   let former: NodeId | undefined;
   for (let reign = 0; reign < count; reign += 1) {
-    if (history.chance(0.1)) age = drawAge(history);
+    if (history.happens(0.1)) age = drawAge(history);
     former = new Reign(history, age, former).play();
     history.checker.checkLogs(history.cluster.running);
   }
@@ -31,7 +31,7 @@ interface Age {
 
 function drawAge(history: History): Age {
   const rivals = Array.from({ length: 3 }, () => history.pick(history.ids) ?? n1);
-  return { rivals, slow: history.chance(0.3) ? history.pick(history.ids) : undefined };
+  return { rivals, slow: history.happens(0.3) ? history.pick(history.ids) : undefined };
 }
 
 /** More messages than this are not kept for later. */
@@ -48,24 +48,24 @@ class Reign {
   constructor(history: History, age: Age, former: NodeId | undefined) {
     this.#history = history;
     this.#age = age;
-    for (const each of history.dead) if (history.chance(0.7)) history.cluster.restart(each.id);
+    for (const each of history.dead) if (history.happens(0.7)) history.cluster.restart(each.id);
     this.#old = new Set(history.cluster.bus);
     this.#candidate = this.#drawCandidate();
     const presence = 0.5 + 0.5 * history.random();
-    const absent = history.chance(0.5) ? former : undefined;
-    const isThere = (id: NodeId) => id === age.slow || (id !== absent && history.chance(presence));
+    const absent = history.happens(0.5) ? former : undefined;
+    const isThere = (id: NodeId) => id === age.slow || (id !== absent && history.happens(presence));
     this.#court = new Set(history.ids.filter((id) => id === this.#candidate?.id || isThere(id)));
   }
 
   #drawCandidate(): SimNode | undefined {
     const history = this.#history;
     const { running } = history.cluster;
-    if (history.chance(0.1)) return history.pick(running);
+    if (history.happens(0.1)) return history.pick(running);
     const voters = running.filter(({ id, alive }) => isVoter(alive.status().configuration, id));
     const rivals = voters.filter(({ id }) => this.#age.rivals.includes(id));
-    const standing = rivals.length > 0 && history.chance(0.8) ? rivals : voters;
+    const standing = rivals.length > 0 && history.happens(0.8) ? rivals : voters;
     const hopeful = standing.filter((each) => isHopeful(each, running));
-    return history.pick(hopeful.length > 0 && history.chance(0.7) ? hopeful : standing);
+    return history.pick(hopeful.length > 0 && history.happens(0.7) ? hopeful : standing);
   }
 
   /** The candidate's id, successful or not. */
@@ -75,11 +75,11 @@ class Reign {
     if (candidate === undefined) return undefined;
     this.#stand(candidate);
     const hasWon = candidate.alive.status().role === "leader";
-    if (hasWon && history.chance(0.5)) this.#settle();
+    if (hasWon && history.happens(0.5)) this.#settle();
     const length = history.below(hasWon ? 40 : 5);
     for (let turn = 0; turn < length; turn += 1) this.#act(candidate);
-    if (history.chance(0.4)) this.#askLeaders();
-    for (const each of history.cluster.running) if (history.chance(history.faults.crash * 4)) history.crash(each);
+    if (history.happens(0.4)) this.#askLeaders();
+    for (const each of history.cluster.running) if (history.happens(history.faults.crash * 4)) history.crash(each);
     const { bus } = history.cluster;
     while (bus.length > maxBacklog) bus.splice(history.below(bus.length), 1);
     return candidate.id;
@@ -89,8 +89,8 @@ class Reign {
   #stand(candidate: SimNode): void {
     const history = this.#history;
     const { cluster } = history;
-    if (candidate.alive.status().role === "leader" && history.chance(0.7)) return;
-    if (history.chance(0.7)) cluster.nowMs += 1100;
+    if (candidate.alive.status().role === "leader" && history.happens(0.7)) return;
+    if (history.happens(0.7)) cluster.nowMs += 1100;
     for (let attempt = 0; attempt < 3; attempt += 1) {
       const { deadlineMs } = candidate.alive;
       // A leader without followers is never due.
@@ -143,7 +143,7 @@ class Reign {
     const history = this.#history;
     for (const leader of history.leaders) {
       history.cluster.read(leader.id);
-      if (history.chance(0.5)) continue;
+      if (history.happens(0.5)) continue;
       for (const flying of history.cluster.bus.filter(({ to }) => to === leader.id)) this.#handOver(flying);
     }
   }
@@ -160,7 +160,7 @@ class Reign {
     const isHere = (flying: Flying) =>
       this.#court.has(flying.from) && this.#court.has(flying.to) && !this.#old.has(flying);
     const waiting = history.cluster.bus.filter((flying) => isHere(flying) && isMeant(flying));
-    const flying = history.chance(0.8) ? waiting[0] : history.pick(waiting);
+    const flying = history.happens(0.8) ? waiting[0] : history.pick(waiting);
     if (flying !== undefined) this.#handOver(flying);
     return flying !== undefined;
   }
@@ -173,12 +173,12 @@ class Reign {
   #handOver(flying: Flying): void {
     const history = this.#history;
     const { bus } = history.cluster;
-    if (!history.chance(history.faults.duplicate)) bus.splice(bus.indexOf(flying), 1);
-    if (!history.chance(history.faults.drop)) history.cluster.deliver(flying);
+    if (!history.happens(history.faults.duplicate)) bus.splice(bus.indexOf(flying), 1);
+    if (!history.happens(history.faults.drop)) history.cluster.deliver(flying);
   }
 
   #sync(target: SimNode): boolean {
-    if (target.id === this.#age.slow && this.#history.chance(0.97)) return false;
+    if (target.id === this.#age.slow && this.#history.happens(0.97)) return false;
     return target.sync();
   }
 
@@ -189,12 +189,12 @@ class Reign {
 
 /** Whether the logs of most do not keep them from voting for it. */
 function isHopeful(candidate: SimNode, all: readonly SimNode[]): boolean {
-  const { last, lostPromises } = candidate.alive.status();
+  const { last, lostAcks } = candidate.alive.status();
   const behind = all.filter(({ alive }) => {
     const other = alive.status().last;
     return other.term < last.term || (other.term === last.term && other.index <= last.index);
   });
-  return !lostPromises && behind.length * 2 > all.length;
+  return !lostAcks && behind.length * 2 > all.length;
 }
 
 function isElection({ message }: Flying): boolean {

@@ -64,8 +64,8 @@ test("Raft: what is committed here gives way to no leader, and is not counted fo
     learned.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
     const restarted = new Solo({ terms: [1, 1, 1], commitIndex: logIndex(3) });
     for (const solo of [learned, restarted]) {
-      const { contradicted, append, messages, messagesAfterSync } = solo.receive(n3, request);
-      assert.deepEqual(contradicted, at(2, 1));
+      const { committedConflict, append, messages, messagesAfterSync } = solo.receive(n3, request);
+      assert.deepEqual(committedConflict, at(2, 1));
       assert.deepEqual([...append, ...messages, ...messagesAfterSync], []);
     }
   }

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import { decodeConfiguration } from "../../node/raft/configuration.ts";
-import { isAtLeast } from "../../node/raft/log-position.ts";
+import { isUpToDateWith } from "../../node/raft/log-position.ts";
 import { Raft } from "../../node/raft/raft.ts";
 import type {
   Configuration,
@@ -154,8 +154,8 @@ export class SimNode {
       lastIndex: this.diskLast.index,
       applied: disk.applied.index,
       commitIndex: logIndex(Math.max(disk.applied.index, disk.commitIndex)),
-      lostPromises: disk.isClaimLost || !this.hasPromised,
-      promised: disk.isClaimLost ? at(Number.MAX_SAFE_INTEGER, disk.hardState.term) : disk.promised,
+      lostAcks: disk.isClaimLost || !this.hasPromised,
+      acknowledged: disk.isClaimLost ? at(Number.MAX_SAFE_INTEGER, disk.hardState.term) : disk.promised,
       random: this.#random,
     });
   }
@@ -190,7 +190,7 @@ export class SimNode {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     const effects = this.alive.step(this.#nowMs, input);
     this.#remember(effects);
-    if (!this.alive.status().lostPromises) this.disk.isClaimLost = false;
+    if (!this.alive.status().lostAcks) this.disk.isClaimLost = false;
     this.#hooks.stepped(this, input, effects);
     const { hardState, append, commitIndex, messagesAfterSync: messages } = effects;
     if (hardState !== undefined || append.length > 0 || messages.length > 0)
@@ -276,13 +276,13 @@ export class SimNode {
 
   /** Whether the log reaches what was promised of it. */
   get hasPromised(): boolean {
-    return isAtLeast(this.diskLast, this.disk.promised);
+    return isUpToDateWith(this.diskLast, this.disk.promised);
   }
 
   /** Whether the entry is synced here, or was, and the node is bound by that. */
   hasOnDisk(position: LogPosition): boolean {
     const { base, promised, isClaimLost } = this.disk;
-    if (isClaimLost || (!this.hasPromised && isAtLeast(promised, position))) return true;
+    if (isClaimLost || (!this.hasPromised && isUpToDateWith(promised, position))) return true;
     return position.index <= base.index || this.diskTermAt(position.index) === position.term;
   }
 

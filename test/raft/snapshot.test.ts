@@ -175,7 +175,7 @@ test("Snapshot: a leader whose follower installed what a later leader committed 
 test("InstallSnapshot: one that stands for another entry than what is committed here is not acknowledged", () => {
   const solo = new Solo({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   const request = { type: "install-snapshot-request", term: term(2), snapshot: at(2, 2) } as const;
-  const { contradicted, messagesAfterSync, snapshotNeeded } = solo.receive(n3, request);
-  assert.deepEqual(contradicted, at(2, 1));
+  const { committedConflict, messagesAfterSync, snapshotNeeded } = solo.receive(n3, request);
+  assert.deepEqual(committedConflict, at(2, 1));
   assert.deepEqual([...messagesAfterSync, snapshotNeeded], [undefined]);
 });

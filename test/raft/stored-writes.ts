@@ -1,6 +1,6 @@
 import { logIndex, type Term } from "../../node/base/ids.ts";
-import { type Batch, WriteQueue } from "../../node/consensus/write-queue.ts";
-import { isAtLeast } from "../../node/raft/log-position.ts";
+import { type WriteBatch, WriteQueue } from "../../node/consensus/write-queue.ts";
+import { isUpToDateWith } from "../../node/raft/log-position.ts";
 import type { Configuration, Entry, LogPosition } from "../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
 
@@ -27,7 +27,7 @@ const maxFormer = 6;
 export class StoredWrites implements DiskWrites {
   readonly #disk: Disk;
   #queue = new WriteQueue();
-  #underWay: { readonly batch: Batch; readonly steps: Iterator<void> } | undefined;
+  #inFlight: { readonly batch: WriteBatch; readonly steps: Iterator<void> } | undefined;
   /** Of each write that waits: the first index that it touches, and how many entries it has. */
   #touched: { readonly from: number; readonly count: number }[] = [];
   #otherSlot: Slot;
@@ -46,7 +46,7 @@ export class StoredWrites implements DiskWrites {
   }
 
   get isIdle(): boolean {
-    return this.#underWay === undefined && this.#touched.length === 0;
+    return this.#inFlight === undefined && this.#touched.length === 0;
   }
 
   push({ hardState, append, commitIndex = logIndex(0), messages }: PendingWrite): void {
@@ -56,14 +56,14 @@ export class StoredWrites implements DiskWrites {
   }
 
   next(): PendingWrite | "under way" | undefined {
-    if (this.#underWay === undefined) {
+    if (this.#inFlight === undefined) {
       const batch = this.#queue.take(this.hasRoom);
       if (batch === undefined) return undefined;
-      this.#underWay = { batch, steps: this.#stepsOf(batch) };
+      this.#inFlight = { batch, steps: this.#stepsOf(batch) };
     }
-    const { batch, steps } = this.#underWay;
+    const { batch, steps } = this.#inFlight;
     if (steps.next().done !== true) return "under way";
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     this.#queue.written(batch.append);
     this.#forgetTouched(batch);
     return batch;
@@ -71,7 +71,7 @@ export class StoredWrites implements DiskWrites {
 
   drop(): void {
     this.#queue = new WriteQueue();
-    this.#underWay = undefined;
+    this.#inFlight = undefined;
     this.#touched = [];
   }
 
@@ -111,11 +111,11 @@ export class StoredWrites implements DiskWrites {
     return hasFormer;
   }
 
-  *#stepsOf({ hardState, append, commitIndex = this.#disk.commitIndex }: Batch): Generator<void, void> {
+  *#stepsOf({ hardState, append, commitIndex = this.#disk.commitIndex }: WriteBatch): Generator<void, void> {
     const disk = this.#disk;
     const first = append[0];
     const before = first !== undefined && first.index <= this.#last.index ? this.#positionBefore(first) : undefined;
-    const lowered = before !== undefined && isAtLeast(this.#last, disk.promised) ? { promised: before } : {};
+    const lowered = before !== undefined && isUpToDateWith(this.#last, disk.promised) ? { promised: before } : {};
     if (hardState !== undefined && first === undefined) this.#writeBothSlots({ hardState, commitIndex });
     else if (hardState !== undefined) this.#writeBothSlots({ hardState, ...lowered });
     else if (lowered.promised !== undefined) this.#writeSlot(lowered);
@@ -124,7 +124,7 @@ export class StoredWrites implements DiskWrites {
     this.#formerLogs = [...this.#formerLogs.slice(1 - maxFormer), disk.entries];
     disk.entries = [...disk.entries.filter(({ index }) => index < first.index), ...append];
     yield;
-    if (isAtLeast(this.#last, disk.promised)) this.#writeSlot({ promised: this.#last, commitIndex });
+    if (isUpToDateWith(this.#last, disk.promised)) this.#writeSlot({ promised: this.#last, commitIndex });
   }
 
   get #last(): LogPosition {
@@ -148,7 +148,7 @@ export class StoredWrites implements DiskWrites {
     this.#otherSlot = slotOf(this.#disk);
   }
 
-  #forgetTouched({ append }: Batch): void {
+  #forgetTouched({ append }: WriteBatch): void {
     for (let left = append.length; left > 0; ) left -= this.#touched.shift()?.count ?? left;
   }
 }

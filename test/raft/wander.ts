@@ -44,9 +44,9 @@ class Wanderer {
     const { bus } = history.cluster;
     if (bus.length === 0) return;
     // Mostly in order, sometimes anything that ever waited.
-    const place = history.chance(0.7) ? 0 : history.below(bus.length);
-    const [flying] = history.chance(history.faults.duplicate) ? [bus[place]] : bus.splice(place, 1);
-    if (flying === undefined || history.chance(history.faults.drop)) return;
+    const place = history.happens(0.7) ? 0 : history.below(bus.length);
+    const [flying] = history.happens(history.faults.duplicate) ? [bus[place]] : bus.splice(place, 1);
+    if (flying === undefined || history.happens(history.faults.drop)) return;
     if (this.#paused.has(flying.to)) bus.push(flying);
     else history.cluster.deliver(flying);
   }
@@ -60,7 +60,7 @@ class Wanderer {
 
   #propose(): void {
     const history = this.#history;
-    const target = history.chance(0.9) ? history.cluster.leader : history.pick(history.cluster.running);
+    const target = history.happens(0.9) ? history.cluster.leader : history.pick(history.cluster.running);
     if (target !== undefined) history.propose(target);
   }
 
@@ -71,17 +71,17 @@ class Wanderer {
 
   #change(): void {
     const history = this.#history;
-    const target = history.chance(0.8) ? history.cluster.leader : history.pick(history.cluster.running);
+    const target = history.happens(0.8) ? history.cluster.leader : history.pick(history.cluster.running);
     if (target !== undefined) history.change(target);
   }
 
   #crash(): void {
     const history = this.#history;
-    const victim = history.chance(0.5) ? history.cluster.leader : history.pick(history.cluster.running);
+    const victim = history.happens(0.5) ? history.cluster.leader : history.pick(history.cluster.running);
     if (victim === undefined) return;
     history.crash(victim);
     for (const each of history.cluster.running)
-      if (history.chance(0.5)) history.cluster.step(each.id, { type: "peer-refused", peer: victim.id });
+      if (history.happens(0.5)) history.cluster.step(each.id, { type: "peer-refused", peer: victim.id });
   }
 
   #restart(): void {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 
 test("S3: metadata that a client writes to the file that marks a bucket is no setting of the bucket", async () => {
   for (const value of ["{", "null", '"text"', '{"<a>":true}', "[1]"]) {

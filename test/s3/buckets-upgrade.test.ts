@@ -12,7 +12,7 @@ async function raise({ replication }: Buckets): Promise<void> {
 }
 
 async function migrate({ replication }: Buckets): Promise<void> {
-  const migration = new Migration({ group: replication, logger: silentLogger });
+  const migration = new Migration({ cluster: replication, logger: silentLogger });
   while (await migration.step());
 }
 
@@ -88,7 +88,7 @@ test("Upgrade: ExpiredObjectDeleteMarker of level 3 becomes a rule", async () =>
   await buckets.must("PUT", "/tidy?lifecycle", { body });
   await raise(buckets);
   await migrate(buckets);
-  const rules = await buckets.depot.rules.list(buckets.cluster.grant);
+  const rules = await buckets.service.rules.list(buckets.cluster.grant);
   assert.deepEqual(rules.at(-1), { folder: "tidy/logs/", expiresLoneMarkers: true });
 });
 

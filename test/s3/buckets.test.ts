@@ -5,7 +5,7 @@ import type { ReplicaCount } from "../../node/base/ids.ts";
 import { eventRange } from "../../node/catalog/history/keys.ts";
 import { folderRange } from "../../node/catalog/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import { type PublicName, readOwner } from "../../node/catalog/publications.ts";
+import { type PublicName, readPublicNameOwner } from "../../node/catalog/publications.ts";
 import { noPreconditions } from "../support/depot-cluster.ts";
 import { codeOf, elements, uploadIdOf } from "./support/answers.ts";
 import { documents, lifecycle, openBuckets, publicRead, versioning } from "./support/buckets.ts";
@@ -13,7 +13,7 @@ import { documents, lifecycle, openBuckets, publicRead, versioning } from "./sup
 const json = { "content-type": "application/json" };
 
 test("Buckets: each setting is one command, and no file is made for it", async () => {
-  const { must, replication, depot, cluster } = await openBuckets();
+  const { must, replication, service, cluster } = await openBuckets();
   const commandsOf = async (path: string, asked: Parameters<typeof must>[2]) => {
     replication.proposed.length = 0;
     await must("PUT", path, asked);
@@ -23,18 +23,18 @@ test("Buckets: each setting is one command, and no file is made for it", async (
   assert.deepEqual(await commandsOf("/one", { headers }), ["create-bucket"]);
   for (const [name, body] of Object.entries(documents))
     assert.equal((await commandsOf(`/one?${name}`, { body })).length, 1, name);
-  assert.equal((await depot.client(cluster.client)).files, 0);
+  assert.equal((await service.client(cluster.client)).files, 0);
 });
 
 test("Buckets: those with rows and those with files are listed together, a page at a time", async () => {
-  const { must, listed, api, depot, cluster, key } = await openBuckets();
+  const { must, listed, api, service, cluster, key } = await openBuckets();
   for (const name of ["bbb", "ddd", "fff"]) await must("PUT", `/${name}`);
   for (const name of ["aaa/1", "ccc", "ddd/1", "eee/1"]) await api.ask("PUT", `/v1/files/${name}`, { body: "x" });
   assert.deepEqual(await listed(), ["aaa", "bbb", "ddd", "eee", "fff"]);
   const pages = async (grant: typeof cluster.grant, prefix: string, limit: number) => {
     const found: string[] = [];
     for (let after: string | undefined, isLast = false; !isLast; isLast = after === undefined) {
-      const page = await depot.list({ grant, prefix, delimiter: "/", after, limit });
+      const page = await service.list({ grant, prefix, delimiter: "/", after, limit });
       found.push(...[...page.prefixes, ...page.records.map(({ name }) => name)].sort());
       after = page.next;
     }
@@ -43,21 +43,21 @@ test("Buckets: those with rows and those with files are listed together, a page 
   for (const limit of [1, 2, 100])
     assert.deepEqual(await pages(cluster.grant, "", limit), ["aaa/", "bbb/", "ccc", "ddd/", "eee/", "fff/"]);
   assert.deepEqual(await pages(cluster.grant, "f", 1), ["fff/"]);
-  assert.deepEqual(await pages(await depot.authenticate(await key("read", "bbb/")), "", 1), ["bbb/"]);
+  assert.deepEqual(await pages(await service.authenticate(await key("read", "bbb/")), "", 1), ["bbb/"]);
 });
 
 test("Buckets: a new one inherits nothing from a deleted one of its name", async () => {
-  const { must, settings, anonymous, api, depot, cluster, status, door } = await openBuckets();
+  const { must, settings, anonymous, api, service, cluster, status, door } = await openBuckets();
   await must("PUT", "/again");
   await api.ask("PUT", "/v1/public-folders/again/inner/", { headers: json, body: '{"name":"inner"}' });
-  await depot.rules.set(cluster.grant, "again/tmp/", { removeAfterMs: 1000, keepFormerMs: 1000 });
+  await service.rules.set(cluster.grant, "again/tmp/", { removeAfterMs: 1000, keepFormerMs: 1000 });
   for (const [name, body] of Object.entries(documents)) await must("PUT", `/again?${name}`, { body });
   const upload = uploadIdOf(await must("POST", "/again/large?uploads"));
   await must("DELETE", "/again");
   assert.equal(await status("HEAD", "/again"), 404);
   await must("PUT", "/again");
   await must("PUT", "/again/inner/secret", { body: "x" });
-  assert.deepEqual([await settings("again"), await depot.rules.list(cluster.grant)], [[], []]);
+  assert.deepEqual([await settings("again"), await service.rules.list(cluster.grant)], [[], []]);
   assert.equal(await anonymous("/inner/secret"), 403);
   assert.equal(codeOf(await door.ask("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
 });
@@ -87,7 +87,7 @@ for (const step of [1, 2])
   });
 
 test("Buckets: a limited key does not delete rules or publications, also those that come during its request", async () => {
-  const { must, status, key, replication, depot, cluster } = await openBuckets();
+  const { must, status, key, replication, service, cluster } = await openBuckets();
   const as = await key("write");
   for (const name of ["lifecycle", "website"] as const) {
     await must("PUT", `/${name}`);
@@ -98,11 +98,11 @@ test("Buckets: a limited key does not delete rules or publications, also those t
   await must("PUT", "/late");
   replication.interfere = async (command, order) => {
     if (command.type === "delete-bucket" && command.emptyAt !== undefined)
-      await depot.rules.set(cluster.grant, "late/tmp/", { removeAfterMs: 1000 });
+      await service.rules.set(cluster.grant, "late/tmp/", { removeAfterMs: 1000 });
     return order();
   };
   assert.equal(await status("DELETE", "/late", { as: await key("write", "late/") }), 403);
-  assert.equal((await depot.rules.list(cluster.grant)).length, 1);
+  assert.equal((await service.rules.list(cluster.grant)).length, 1);
 });
 
 test("Buckets: an add-only key creates one, and changes no setting, not even by writing a marker file", async () => {
@@ -179,12 +179,12 @@ test("Buckets: a folder is unpublished unless a file in it is public by its ACL"
 });
 
 test("Buckets: a public upload to a missing bucket or an invalid key publishes nothing, nor does a deletion", async () => {
-  const { must, status, depot, cluster, listed } = await openBuckets();
+  const { must, status, service, cluster, listed } = await openBuckets();
   await must("PUT", "/there");
   assert.equal(await status("PUT", "/missing/logo", { headers: publicRead }), 404);
   assert.equal(await status("PUT", `/there/${"k".repeat(1025)}`, { headers: publicRead }), 400);
   await must("DELETE", "/there/logo", { headers: publicRead });
-  assert.deepEqual([await depot.publications.list(cluster.grant), await listed()], [[], ["there"]]);
+  assert.deepEqual([await service.publications.list(cluster.grant), await listed()], [[], ["there"]]);
 });
 
 test("Buckets: of object lock and the suspension of versioning, the one that the log decides second is refused", async () => {
@@ -207,11 +207,11 @@ test("Buckets: of object lock and the suspension of versioning, the one that the
 });
 
 test("Buckets: ExpiredObjectDeleteMarker is a rule of its prefix, and ends with its lifecycle", async () => {
-  const { must, status, depot, cluster } = await openBuckets();
+  const { must, status, service, cluster } = await openBuckets();
   const body = (value: string) =>
     lifecycle(`<Expiration><ExpiredObjectDeleteMarker>${value}</ExpiredObjectDeleteMarker></Expiration>`);
   const folders = async () =>
-    (await depot.rules.list(cluster.grant)).flatMap((each) => (each.expiresLoneMarkers ? each.folder : []));
+    (await service.rules.list(cluster.grant)).flatMap((each) => (each.expiresLoneMarkers ? each.folder : []));
   await must("PUT", "/tidy");
   await must("PUT", "/tidy?lifecycle", { body: body("true") });
   assert.deepEqual(await folders(), ["tidy/logs/"]);
@@ -223,7 +223,7 @@ test("Buckets: ExpiredObjectDeleteMarker is a rule of its prefix, and ends with 
 
 test("Buckets: the dry run of a rule counts no lower count of a locked version", async () => {
   const { cluster } = await openBuckets(undefined, 2);
-  const { rules } = cluster.node(0).depot;
+  const { rules } = cluster.node(0).service;
   await rules.set(cluster.grant, "vault/", { replicas: 2 as ReplicaCount, s3Versions: "enabled", hasLocks: true });
   await cluster.deposit(0, "vault/free", Buffer.from("x"));
   await cluster.deposit(0, "vault/held", Buffer.from("y"), { attributes: { isHeld: true } });
@@ -232,26 +232,26 @@ test("Buckets: the dry run of a rule counts no lower count of a locked version",
 });
 
 test("Buckets: the limits on folders with rules and on public ones count over all buckets", async () => {
-  const { depot, cluster, status } = await openBuckets();
+  const { service, cluster, status } = await openBuckets();
   const { grant } = cluster;
   const many = Array.from({ length: 1000 }, (_, at) => ({ folder: `many/${1000 + at}/`, removeAfterMs: 1000 }));
-  await depot.rules.replace(grant, "many/", () => many);
-  await assert.rejects(depot.rules.set(grant, "more/", { removeAfterMs: 1000 }), { code: "limit-reached" });
-  await depot.rules.set(grant, "many/1000/", { removeAfterMs: 2000 });
+  await service.rules.replace(grant, "many/", () => many);
+  await assert.rejects(service.rules.set(grant, "more/", { removeAfterMs: 1000 }), { code: "limit-reached" });
+  await service.rules.set(grant, "many/1000/", { removeAfterMs: 2000 });
   for (let at = 0; at < 100; at++) assert.equal(await status("PUT", `/public-${at}`, { headers: publicRead }), 200);
   assert.equal(await status("PUT", "/more", { headers: publicRead }), 400);
   assert.equal(await status("PUT", "/more"), 200);
 });
 
 test("Buckets: their changes are reported for the audit log", async () => {
-  const { depot, cluster } = await openBuckets();
+  const { service, cluster } = await openBuckets();
   const { grant } = cluster;
   const changes: unknown[] = [];
   grant.onChange = (change) => changes.push(change);
-  await depot.buckets.create(grant, "b/", {});
-  await depot.buckets.set(grant, "b/", { tags: { team: "red" } });
-  await depot.rules.replace(grant, "b/", () => [{ folder: "b/logs/", removeAfterMs: 1000 }]);
-  await depot.buckets.remove(grant, "b/");
+  await service.buckets.create(grant, "b/", {});
+  await service.buckets.set(grant, "b/", { tags: { team: "red" } });
+  await service.rules.replace(grant, "b/", () => [{ folder: "b/logs/", removeAfterMs: 1000 }]);
+  await service.buckets.remove(grant, "b/");
   assert.deepEqual(changes, [
     { change: "create-bucket", name: "b/" },
     { change: "set-bucket", name: "b/" },
@@ -261,17 +261,23 @@ test("Buckets: their changes are reported for the audit log", async () => {
 });
 
 test("Buckets: a client is removed with its folders, public names, delete markers and moves", async () => {
-  const { must, depot, cluster, replication } = await openBuckets();
+  const { must, service, cluster, replication } = await openBuckets();
   const { client, grant } = cluster;
-  await depot.rules.set(grant, "", { keepFormerMs: 86_400_000 });
+  await service.rules.set(grant, "", { keepFormerMs: 86_400_000 });
   await must("PUT", "/gone", { headers: publicRead });
   await must("PUT", "/gone?versioning", { body: versioning("Enabled") });
   await must("PUT", "/gone/file", { body: "x" });
   const newName = parseFileName("gone/moved");
-  await depot.edit({ grant, name: parseFileName("gone/file"), newName, terms: {}, preconditions: noPreconditions });
+  await service.edit({
+    grant,
+    name: parseFileName("gone/file"),
+    newName,
+    metadata: {},
+    preconditions: noPreconditions,
+  });
   for (const _ of [1, 2, 3]) await must("DELETE", "/gone/never");
-  assert.equal(await depot.removeClient(client), undefined);
+  assert.equal(await service.removeClient(client), undefined);
   for (const range of [folderRange(client), eventRange(client, "")])
     assert.deepEqual(await replication.catalog.range({ ...range, limit: 10 }), []);
-  assert.equal(readOwner(replication.catalog, "gone" as PublicName), undefined);
+  assert.equal(readPublicNameOwner(replication.catalog, "gone" as PublicName), undefined);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checksumAlgorithms } from "../../node/catalog/attributes.ts";
-import { startChecksum } from "../../node/door/s3/checksums.ts";
+import { createChecksum } from "../../node/door/s3/checksums.ts";
 
 /** Of the digits 1 to 9: the check values of the CRC catalogue, and of the hash functions' standards. */
 const known = {
@@ -19,7 +19,7 @@ test("S3 checksums: each has its check value, however the bytes are cut", () => 
   const bytes = Buffer.from("123456789");
   for (const algorithm of checksumAlgorithms)
     for (let cut = 0; cut <= bytes.length; cut += 1) {
-      const running = startChecksum(algorithm);
+      const running = createChecksum(algorithm);
       running.update(bytes.subarray(0, cut));
       running.update(bytes.subarray(cut));
       assert.equal(running.digest().toString("hex"), known[algorithm], `${algorithm}, cut at ${cut}`);

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sha256Of } from "../support/sha256.ts";
 import { uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 await door.ask("PUT", "/photos");
 
 /** Uploads one part, with conditions where the upload begins, as minio-go has them. Returns how its completion ended. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { test } from "node:test";
-import { passed } from "../../node/base/passing-bytes.ts";
+import { freeTransient } from "../../node/base/passing-bytes.ts";
 import type { Retrieval } from "../../node/depot/types.ts";
-import type { Reply } from "../../node/door/exchange.ts";
+import type { ApiResponse } from "../../node/door/exchange.ts";
 import { readSource } from "../../node/door/whole-copy.ts";
 
 test("S3: the memory of what is copied is given back piece by piece, and the source keeps its own", async () => {
@@ -14,11 +14,11 @@ test("S3: the memory of what is copied is given back piece by piece, and the sou
       yield piece;
     },
   } as unknown as Retrieval;
-  const response = new EventEmitter() as unknown as Reply;
+  const response = new EventEmitter() as unknown as ApiResponse;
   const lengths: number[] = [];
   for await (const copied of readSource(response, source, { start: 0, end: 2 * piece.length })) {
     assert.ok(piece.equals(copied));
-    passed([copied]);
+    freeTransient([copied]);
     lengths.push(copied.length);
   }
   assert.deepEqual(lengths, [0, 0]);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { codeOf, elements, uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
-import type { Answer } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import type { S3Response } from "./support/s3-client.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 for (const bucket of ["/plain", "/kept"]) await door.ask("PUT", bucket);
 
-function copy(source: string, target: string): Promise<Answer> {
+function copy(source: string, target: string): Promise<S3Response> {
   return door.ask("PUT", target, { headers: { "x-amz-copy-source": source } });
 }
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 await door.ask("PUT", "/photos");
 
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import type { NewKey } from "../../client/wire.ts";
 import { codeOf, elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
-import type { Asked } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import type { RequestContext } from "./support/s3-client.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 
-async function makeKey(key: NewKey): Promise<NonNullable<Asked["as"]>> {
+async function makeKey(key: NewKey): Promise<NonNullable<RequestContext["as"]>> {
   const headers = { "content-type": "application/json" };
   const { text } = await api.ask("POST", "/v1/keys", { headers, body: JSON.stringify(key) });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
@@ -17,7 +17,7 @@ async function makeKey(key: NewKey): Promise<NonNullable<Asked["as"]>> {
 }
 
 /** The code of the error, or else the status. */
-async function outcome(method: string, url: string, asked: Asked = {}): Promise<string | number> {
+async function outcome(method: string, url: string, asked: RequestContext = {}): Promise<string | number> {
   const answer = await door.ask(method, url, asked);
   return codeOf(answer) ?? answer.status;
 }
@@ -180,7 +180,7 @@ test("S3 CORS: text that no header can carry is refused, and is left out where i
     assert.equal((await door.ask("PUT", "/vault?cors", { body })).status, 400, more);
   }
   const stored = [{ AllowedMethod: ["GET", "\n"], AllowedOrigin: ["https://a.test"], ExposeHeader: ["a\nb", "ETag"] }];
-  await cluster.node(0).depot.buckets.set(cluster.grant, "pages/", { cors: JSON.stringify(stored) });
+  await cluster.node(0).service.buckets.set(cluster.grant, "pages/", { cors: JSON.stringify(stored) });
   const { status, headers } = await door.ask("GET", "/pages", { headers: { origin: "https://a.test" } });
   assert.deepEqual([status, headers["access-control-expose-headers"]], [200, "ETag"]);
 });
@@ -247,7 +247,7 @@ test("S3 CreateBucket: an existing bucket stays as it is, and 409 says where tha
       }),
     );
   const before = await settings();
-  const requests: readonly Asked[] = [
+  const requests: readonly RequestContext[] = [
     { headers: { "x-amz-acl": "public-read" } },
     { headers: withLocks },
     { headers: { "x-amz-object-ownership": "ObjectWriter" } },

@@ -4,26 +4,26 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { crc32 } from "node:zlib";
-import { hiddenMark, parseFileName } from "../../node/catalog/names.ts";
+import { hiddenPrefix, parseFileName } from "../../node/catalog/names.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { someBytes } from "../support/depot-cluster.ts";
 import { grantTo } from "../support/grants.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { elements, uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
-import { type Answer, S3Client } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import { S3Client, type S3Response } from "./support/s3-client.ts";
 
-const { cluster, door } = await openDoor(3);
+const { cluster, door } = await startS3Server(3);
 const doors = [door, await S3Client.open(cluster, 1), await S3Client.open(cluster, 2)] as const;
 assert.equal((await ask("PUT", "/photos")).status, 200);
 
 /** At the first node. */
-function ask(...asked: Parameters<S3Client["ask"]>): Promise<Answer> {
+function ask(...asked: Parameters<S3Client["ask"]>): Promise<S3Response> {
   return door.ask(...asked);
 }
 
 async function newClient() {
-  const { client, secret } = await cluster.node(1).depot.registerClient("another");
+  const { client, secret } = await cluster.node(1).service.registerClient("another");
   return { clientId: client.clientId, secret };
 }
 
@@ -50,7 +50,7 @@ test("S3: an object is the file of the other door, at every node, and the other 
 
 test("S3: identical bytes bring a new version, and what is said of the object", async () => {
   const name = parseFileName("photos/again");
-  const record = () => cluster.node(0).depot.record(cluster.grant, name);
+  const record = () => cluster.node(0).service.record(cluster.grant, name);
   await ask("PUT", "/photos/again", { body: "same", headers: { "x-amz-meta-a": "1" } });
   const first = await record();
   await ask("PUT", "/photos/again", { body: "same", headers: { "x-amz-meta-a": "2" } });
@@ -176,7 +176,7 @@ test("S3: who expects another owner is refused, and the owner is said as clients
 test("S3: a copy onto itself changes the count and what is said of the object, and no bytes", async () => {
   await ask("PUT", "/photos/counted", { body: "bytes", headers: { "x-amz-storage-class": "ONEZONE_IA" } });
   const name = parseFileName("photos/counted");
-  const before = await cluster.node(0).depot.record(cluster.grant, name);
+  const before = await cluster.node(0).service.record(cluster.grant, name);
   const headers = {
     "x-amz-copy-source": "/photos/counted",
     "x-amz-storage-class": "REPLICAS_3",
@@ -184,12 +184,12 @@ test("S3: a copy onto itself changes the count and what is said of the object, a
     "x-amz-meta-mtime": "1",
   };
   assert.equal((await ask("PUT", "/photos/counted", { headers })).status, 200);
-  const now = await cluster.node(0).depot.record(cluster.grant, name);
+  const now = await cluster.node(0).service.record(cluster.grant, name);
   assert.deepEqual([before.replicas, now.replicas, now.attributes?.metadata], [1, 3, { mtime: "1" }]);
   assert.equal(now.blob.blobId, before.blob.blobId);
   cluster.clock.advance(2000);
   assert.equal((await ask("PUT", "/photos/counted", { headers })).status, 200);
-  const renewed = await cluster.node(0).depot.record(cluster.grant, name);
+  const renewed = await cluster.node(0).service.record(cluster.grant, name);
   assert.equal(renewed.updatedAt, now.updatedAt + 2000, "programs renew the time of an object so");
   const locked = await ask("PUT", "/photos/counted", { headers: { ...headers, "if-none-match": "*" } });
   assert.equal(locked.status, 412);
@@ -201,10 +201,10 @@ test("S3: a copy onto itself changes the count and what is said of the object, a
 
 test("S3: a copy onto itself says nothing of bytes that came after its source was looked at", async () => {
   await ask("PUT", "/photos/raced", { body: "old" });
-  const { depot } = cluster.node(0);
-  const edit = depot.edit.bind(depot);
-  depot.edit = async (request) => {
-    depot.edit = edit;
+  const { service } = cluster.node(0);
+  const edit = service.edit.bind(service);
+  service.edit = async (request) => {
+    service.edit = edit;
     await ask("PUT", "/photos/raced", { body: "new" });
     return await edit(request);
   };
@@ -348,8 +348,8 @@ test("S3: parts become one object, and a repeated completion is answered the sam
 });
 
 async function hiddenNames(grant = cluster.grant): Promise<readonly string[]> {
-  const request = { grant, prefix: hiddenMark, delimiter: undefined, after: undefined, limit: 1000 };
-  return (await cluster.node(0).depot.list({ ...request, withHidden: true })).records.map(({ name }) => name);
+  const request = { grant, prefix: hiddenPrefix, delimiter: undefined, after: undefined, limit: 1000 };
+  return (await cluster.node(0).service.list({ ...request, withHidden: true })).records.map(({ name }) => name);
 }
 
 /** An upload with one part, and the request that completes it. */
@@ -363,9 +363,9 @@ async function uploadPart(key: string, part: string): Promise<{ readonly url: st
 
 test("S3: a completion that another one has overtaken does not bring back what was replaced since", async (t) => {
   const { url, body } = await uploadPart("overtaken", "old");
-  const { depot } = cluster.node(0);
-  const { deposit } = depot;
-  t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
+  const { service } = cluster.node(0);
+  const { deposit } = service;
+  t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
     async function* overtaken() {
       yield* request.body;
       assert.equal((await doors[1].ask("POST", url, { body })).status, 200);
@@ -380,9 +380,9 @@ test("S3: a completion that another one has overtaken does not bring back what w
 
 test("S3: a part that comes again while its upload is completed does not make that fail", async (t) => {
   const { url, body } = await uploadPart("repeated", "a part");
-  const { depot } = cluster.node(0);
-  const { deposit } = depot;
-  t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
+  const { service } = cluster.node(0);
+  const { deposit } = service;
+  t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
     assert.equal((await doors[1].ask("PUT", `${url}&partNumber=1`, { body: "a part" })).status, 200);
     return deposit(request);
   });
@@ -392,9 +392,9 @@ test("S3: a part that comes again while its upload is completed does not make th
 
 test("S3: a deletion by size takes what was looked at, and nothing that came since", async (t) => {
   assert.equal((await ask("PUT", "/photos/sized", { body: "small" })).status, 200);
-  const { depot } = cluster.node(0);
-  const { remove } = depot;
-  t.mock.method(depot, "remove", async (...asked: Parameters<typeof remove>) => {
+  const { service } = cluster.node(0);
+  const { remove } = service;
+  t.mock.method(service, "remove", async (...asked: Parameters<typeof remove>) => {
     assert.equal((await doors[1].ask("PUT", "/photos/sized", { body: "something larger" })).status, 200);
     return remove(...asked);
   });
@@ -405,9 +405,9 @@ test("S3: a deletion by size takes what was looked at, and nothing that came sin
 
 test("S3: a part that comes when its upload has ended is refused, and leaves nothing", async (t) => {
   const { url } = await uploadPart("ended", "first");
-  const { depot } = cluster.node(0);
-  const { deposit } = depot;
-  t.mock.method(depot, "deposit", async (request: Parameters<typeof deposit>[0]) => {
+  const { service } = cluster.node(0);
+  const { deposit } = service;
+  t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
     assert.equal((await doors[1].ask("DELETE", url)).status, 204);
     return deposit(request);
   });
@@ -580,14 +580,14 @@ test("S3: one client's objects are no other's, and a secret that was replaced si
     (await ask("PUT", "/photos/copy", { as, headers: { "x-amz-copy-source": "photos/private" } })).status,
     404,
   );
-  const { secret: newer } = await cluster.node(1).depot.giveSecret(as.clientId);
+  const { secret: newer } = await cluster.node(1).service.resetSecret(as.clientId);
   assert.equal((await ask("GET", "/", { as })).status, 403);
   assert.equal((await ask("GET", "/", { as: { ...as, secret: newer } })).status, 200);
 });
 
 test("S3: a client from before S3 is let in once it has used its secret at the other door", async () => {
-  const { depot, replication } = cluster.node(0);
-  const { client, secret } = await depot.registerClient("older");
+  const { service, replication } = cluster.node(0);
+  const { client, secret } = await service.registerClient("older");
   const { clientId, secretHash } = client;
   await replication.propose({
     type: "seal-secret",
@@ -598,7 +598,7 @@ test("S3: a client from before S3 is let in once it has used its secret at the o
   const as = { clientId, secret };
   const refused = await ask("GET", "/", { as });
   assert.match(refused.text, /use it once with the HTTP API/);
-  await depot.authenticate({ clientId, secret });
+  await service.authenticate({ clientId, secret });
   let status = 0;
   while (status !== 200) ({ status } = await ask("GET", "/", { as }));
 });
@@ -773,15 +773,15 @@ test("S3: the parts of an object keep the checksums that they came with", async 
 });
 
 test("S3: a client that is disabled is let in at no door", async () => {
-  const { depot, replication } = cluster.node(0);
-  const { client, secret } = await depot.registerClient("disabled");
+  const { service, replication } = cluster.node(0);
+  const { client, secret } = await service.registerClient("disabled");
   const as = { clientId: client.clientId, secret };
   assert.equal((await ask("GET", "/", { as })).status, 200);
-  const grant = await depot.authenticate(as);
+  const grant = await service.authenticate(as);
   await replication.propose({ type: "edit-client", clientId: client.clientId, isDisabled: true });
   assert.equal((await ask("GET", "/", { as })).status, 403);
-  assert.equal(depot.isValid(grant), false, "what it has under way ends");
-  await assert.rejects(depot.authenticate(as), { code: "unauthenticated" });
+  assert.equal(service.isValid(grant), false, "what it has under way ends");
+  await assert.rejects(service.authenticate(as), { code: "unauthenticated" });
 });
 
 test("S3: requests that are sent one behind the other are carried out so", async () => {

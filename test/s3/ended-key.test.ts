@@ -4,9 +4,9 @@ import { type IncomingMessage, request } from "node:http";
 import { test } from "node:test";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 await door.ask("PUT", "/photos");
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { codeOf, elements, uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 await door.ask("PUT", "/photos");
 const etag = String((await door.ask("PUT", "/photos/cat", { body: "a cat" })).headers.etag);
 const [past, future] = ["Sun, 06 Nov 1994 08:49:37 GMT", "Fri, 01 Jan 2100 00:00:00 GMT"];

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { parsePolicy } from "../../node/door/s3/form/policy.ts";
+import { parsePostPolicy } from "../../node/door/s3/form/policy.ts";
 import { readForm } from "../../node/door/s3/form/read-form.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { refusedWith, uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
-import { type Answer } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import { type S3Response } from "./support/s3-client.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 assert.equal((await door.ask("PUT", "/photos")).status, 200);
 
 const boundary = "a-boundary";
@@ -22,7 +22,7 @@ function post(
     conditions = [{ bucket: "photos" }] as readonly unknown[],
     unspoken = {} as Readonly<Record<string, string>>,
   } = {},
-): Promise<Answer> {
+): Promise<S3Response> {
   const now = new Date(cluster.clock.wallMs());
   const scope = { date: now.toISOString().slice(0, 10).replaceAll("-", ""), region: "us-east-1" };
   const credential = `${cluster.client}/${scope.date}/${scope.region}/s3/aws4_request`;
@@ -157,6 +157,6 @@ test("S3 form: of several ranges for the size, each holds", async () => {
 test("S3 form: a policy with an unknown or repeated field is refused", () => {
   for (const more of ['"condition":[]', '"conditions":[]']) {
     const policy = btoa(`{"expiration":"2030-01-01T00:00:00Z","conditions":[{"key":"a"}],${more}}`);
-    assert.throws(() => parsePolicy(policy, 0), refusedWith("InvalidPolicyDocument"), more);
+    assert.throws(() => parsePostPolicy(policy, 0), refusedWith("InvalidPolicyDocument"), more);
   }
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
-const { cluster, door: stranger } = await openDoor();
+const { cluster, door: stranger } = await startS3Server();
 const proxy = await S3Client.openAsProxy(cluster, 0);
 
 const publicPage = { "x-amz-acl": "public-read", "content-type": "text/html" };

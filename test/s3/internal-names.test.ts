@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 
 await door.ask("PUT", "/kept");

@@ -9,14 +9,14 @@ import { signPolicy } from "../../node/door/s3/signature.ts";
 import { noPreconditions, someBytes } from "../support/depot-cluster.ts";
 import { uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
 interface Key {
   readonly clientId: string;
   readonly secret: string;
 }
 
-const { cluster, door: s3 } = await openDoor(2);
+const { cluster, door: s3 } = await startS3Server(2);
 const api = await HttpClient.open(cluster, 0);
 for (const bucket of ["/photos", "/private"]) assert.equal((await s3.ask("PUT", bucket)).status, 200);
 
@@ -266,8 +266,8 @@ test("Keys: lists, counts and unsafe files show the folder alone, also from behi
   assert.deepEqual([account.files, account.bytes], [1, 10]);
   const usage = JSON.parse((await api.ask("GET", "/v1/usage?delimiter=/", { as })).bytes.toString());
   assert.deepEqual([usage.files, usage.folders.map(({ prefix }: { prefix: string }) => prefix)], [1, ["photos/"]]);
-  const grant = await cluster.node(0).depot.authenticate(as);
-  const left = cluster.node(0).depot.account(grant, { hasLeft: () => true });
+  const grant = await cluster.node(0).service.authenticate(as);
+  const left = cluster.node(0).service.account(grant, { isAborted: () => true });
   await assert.rejects(left, { code: "upload-aborted" }, "nothing is counted for nobody");
   const buckets = (await s3.ask("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
@@ -329,9 +329,9 @@ test("Keys: a copy, of a part too, needs a source that is open to the key", asyn
 });
 
 test("Keys: a refusal by the client's quota does not tell a key for a folder what the other files take", async (t) => {
-  const { depot } = cluster.node(0);
-  t.after(() => depot.editClient(cluster.client, { quotaBytes: 0 }));
-  await depot.editClient(cluster.client, { quotaBytes: 1 });
+  const { service } = cluster.node(0);
+  t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
+  await service.editClient(cluster.client, { quotaBytes: 1 });
   const as = await makeKey({ can: "write", folder: "photos/" });
   const refused = await api.ask("PUT", "/v1/files/photos/large", { as, body: "too large" });
   const headers = { ...tus, "upload-length": "9", "upload-metadata": `name ${base64("photos/large")}` };
@@ -342,10 +342,10 @@ test("Keys: a refusal by the client's quota does not tell a key for a folder wha
 });
 
 test("Keys: unfinished uploads of all keys take no more together than the client's quota, and those of a removed key give way", async (t) => {
-  const { depot } = cluster.node(0);
-  t.after(() => depot.editClient(cluster.client, { quotaBytes: 0 }));
-  const { bytes } = await depot.account(cluster.grant);
-  await depot.editClient(cluster.client, { quotaBytes: bytes + 1000 });
+  const { service } = cluster.node(0);
+  t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
+  const { bytes } = await service.account(cluster.grant);
+  await service.editClient(cluster.client, { quotaBytes: bytes + 1000 });
   const begin = (as: Key, name: string) => {
     const headers = { ...tus, "upload-length": "900", "upload-metadata": `name ${base64(name)}` };
     return api.ask("POST", "/v1/uploads", { as, headers });
@@ -401,10 +401,10 @@ test("Keys: a bucket's rules for pages of other origins hold for a key for a fol
 });
 
 test("Keys: events tell of files in the folder alone", async () => {
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   const told: string[] = [];
-  const grant = await depot.authenticate(await makeKey({ can: "read", folder: "photos/" }));
-  const end = depot.fileEvents(grant, ({ name }) => told.push(name));
+  const grant = await service.authenticate(await makeKey({ can: "read", folder: "photos/" }));
+  const end = service.fileEvents(grant, ({ name }) => told.push(name));
   await depositAll();
   for (const name of [names.foreign, names.there]) await cluster.recount(name, 1);
   end();
@@ -494,7 +494,7 @@ test("Keys: one that is removed or has ended opens nothing at any node, and what
   });
   await depositAll();
   for (const link of links) assert.equal((await fetch(link)).status, 200);
-  const grants = await Promise.all([removed, ended].map((key) => cluster.node(1).depot.authenticate(key)));
+  const grants = await Promise.all([removed, ended].map((key) => cluster.node(1).service.authenticate(key)));
   const streams = await Promise.all([removed, ended].map((as) => api.begin("GET", "/v1/cluster/events", { as })));
   assert.equal((await api.ask("DELETE", `/v1/keys/${removed.clientId}`)).status, 204);
   cluster.clock.advance(5000);
@@ -502,16 +502,16 @@ test("Keys: one that is removed or has ended opens nothing at any node, and what
   for (const [at, as] of [removed, ended].entries()) {
     assert.equal((await fetch(String(links[at]))).status, 403);
     assert.equal((await api.ask("GET", `/v1/files/${names.there}`, { as })).status, 401);
-    for (const { depot } of cluster.nodes) {
-      await assert.rejects(depot.authenticate(as), { code: "unauthenticated" });
+    for (const { service } of cluster.nodes) {
+      await assert.rejects(service.authenticate(as), { code: "unauthenticated" });
       assert.equal(
-        grants.some((grant) => depot.isValid(grant)),
+        grants.some((grant) => service.isValid(grant)),
         false,
       );
     }
   }
   const [grant] = grants;
   assert.ok(grant);
-  const removal = cluster.node(1).depot.remove(parseFileName(names.there), { ...noPreconditions, grant });
+  const removal = cluster.node(1).service.remove(parseFileName(names.there), { ...noPreconditions, grant });
   await assert.rejects(removal, { code: "unauthenticated" }, "the log refuses what a removed key has begun");
 });

@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { checksumAlgorithms } from "../../node/catalog/attributes.ts";
-import { type ChecksumAlgorithm, startChecksum } from "../../node/door/s3/checksums.ts";
+import { type ChecksumAlgorithm, createChecksum } from "../../node/door/s3/checksums.ts";
 import { countHashedBytes } from "../support/hashed-bytes.ts";
 import { uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 await door.ask("PUT", "/photos");
 const body = randomBytes(1_500_001);
 const unsigned = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
 
 function digestOf(algorithm: ChecksumAlgorithm, bytes: Buffer): Buffer {
-  const running = startChecksum(algorithm);
+  const running = createChecksum(algorithm);
   running.update(bytes);
   return running.digest();
 }

@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AllRules } from "../../client/folder-rules.ts";
 import type { ReplicaCount } from "../../node/base/ids.ts";
-import { changedRules, type FolderRules } from "../../node/catalog/rules.ts";
+import { type FolderRules, patchRules } from "../../node/catalog/rules.ts";
 import { S3Error } from "../../node/door/s3/errors.ts";
 import { lifecycleDocument } from "../../node/door/s3/lifecycle/document.ts";
-import { toldRules, withConfiguration } from "../../node/door/s3/lifecycle/folder-rules.ts";
-import { readRules } from "../../node/door/s3/lifecycle/read-rules.ts";
+import { toS3Rules, withConfiguration } from "../../node/door/s3/lifecycle/folder-rules.ts";
+import { parseLifecycleRules } from "../../node/door/s3/lifecycle/read-rules.ts";
 import { parseXml } from "../../node/door/s3/xml-reader.ts";
-import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { LifecycleScanner } from "../../node/upkeep/leader/rule-walk.ts";
 import { elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 const dayMs = 86_400_000;
@@ -28,7 +28,7 @@ const documentOf = (...rules: readonly string[]) =>
 /** The rules of a client after a configuration was put; without rules it is taken away. */
 function put(all: readonly FolderRules[], ...rules: readonly string[]): readonly FolderRules[] {
   if (rules.length === 0) return withConfiguration(all, "b/", undefined);
-  const read = readRules(parseXml(documentOf(...rules), lifecycleDocument), "b/", settings);
+  const read = parseLifecycleRules(parseXml(documentOf(...rules), lifecycleDocument), "b/", settings);
   return withConfiguration(all, "b/", { rules: read });
 }
 /** Without the text of the configuration itself. */
@@ -36,7 +36,7 @@ function rulesIn(all: readonly FolderRules[]): readonly FolderRules[] {
   return all.map(({ lifecycle: _, ...rules }) => rules).filter((each) => Object.keys(each).length > 1);
 }
 function idsOf(all: readonly FolderRules[]): readonly string[] {
-  return toldRules(all, "b/").map(({ ID }) => ID);
+  return toS3Rules(all, "b/").map(({ ID }) => ID);
 }
 
 test("S3: of several lifecycle rules for an object, the one that is due first acts, whichever folder it is for", () => {
@@ -115,9 +115,9 @@ test("S3: a rule of a folder that is changed by others is told as it is now, and
     "<Rule><ID>off</ID><Prefix>x/</Prefix><Status>Disabled</Status><Expiration><Date>2030-01-01</Date></Expiration></Rule>";
   const all = put([], rule("a/", days(5), "mine"), rule("c/", days(6), "other"), off);
   assert.deepEqual(idsOf(all), ["mine", "other", "off"]);
-  const changed = changedRules(all, "b/c/", { removeAfterMs: 7 * dayMs });
+  const changed = patchRules(all, "b/c/", { removeAfterMs: 7 * dayMs });
   assert.deepEqual(idsOf(changed), ["mine", "off", "b/c/"]);
-  const last = toldRules(changed, "b/").at(-1);
+  const last = toS3Rules(changed, "b/").at(-1);
   assert.deepEqual([last?.["Expiration"], last?.["Filter"]], [{ Days: 7 }, { Prefix: "c/" }]);
 });
 
@@ -187,7 +187,7 @@ test("S3: a lifecycle that asks for what is not there is refused, and one that i
 });
 
 test("S3: a lifecycle is read as it was put through every node, says when objects end, and ends with its bucket", async () => {
-  const { cluster, door } = await openDoor(3);
+  const { cluster, door } = await startS3Server(3);
   const other = await S3Client.open(cluster, 1);
   await door.ask("PUT", "/photos");
   const lifecycle = "/photos?lifecycle";
@@ -216,8 +216,8 @@ test("S3: a lifecycle is read as it was put through every node, says when object
 });
 
 test("S3: with a bucket go the rules of its folders, whoever has set them", async () => {
-  const { cluster, door } = await openDoor();
-  const { rules } = cluster.node(0).depot;
+  const { cluster, door } = await startS3Server();
+  const { rules } = cluster.node(0).service;
   const others = [
     { folder: "", keepFormerMs: 7 * dayMs },
     { folder: "logs-old/", removeAfterMs: dayMs },
@@ -233,7 +233,7 @@ test("S3: with a bucket go the rules of its folders, whoever has set them", asyn
 });
 
 test("S3: an upload that is unfinished for longer than the lifecycle says is given up with its parts", async () => {
-  const { cluster, door } = await openDoor();
+  const { cluster, door } = await startS3Server();
   await door.ask("PUT", "/photos");
   const begin = async (key: string) => {
     const id = uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
@@ -248,7 +248,7 @@ test("S3: an upload that is unfinished for longer than the lifecycle says is giv
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
-  const walk = new RuleWalk({ group: replication, heard: () => undefined, limits, clock: cluster.clock });
+  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
   while (await walk.step());
   const { text } = await door.ask("GET", "/photos?uploads");
   assert.deepEqual(elements(text, "Key"), ["other/1"]);
@@ -257,7 +257,7 @@ test("S3: an upload that is unfinished for longer than the lifecycle says is giv
 });
 
 test("S3: a bucket stays with its settings when the lifecycle has ended all objects in it", async () => {
-  const { cluster, door } = await openDoor();
+  const { cluster, door } = await startS3Server();
   await door.ask("PUT", "/cache");
   const tags = "<Tagging><TagSet><Tag><Key>team</Key><Value>web</Value></Tag></TagSet></Tagging>";
   assert.equal((await door.ask("PUT", "/cache?tagging", { body: tags })).status, 200);
@@ -269,7 +269,7 @@ test("S3: a bucket stays with its settings when the lifecycle has ended all obje
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
-  const walk = new RuleWalk({ group: replication, heard: () => undefined, limits, clock: cluster.clock });
+  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
   while (await walk.step());
   assert.doesNotMatch((await door.ask("GET", "/cache")).text, /<Key>/);
   assert.match((await door.ask("GET", "/cache?tagging")).text, /web/);
@@ -278,7 +278,7 @@ test("S3: a bucket stays with its settings when the lifecycle has ended all obje
 });
 
 test("S3: the HTTP API shows the rules of a lifecycle, and changes those for other prefixes than folders, too", async () => {
-  const { cluster, door } = await openDoor();
+  const { cluster, door } = await startS3Server();
   const api = await HttpClient.open(cluster, 0);
   await door.ask("PUT", "/photos");
   await door.ask("PUT", "/photos?lifecycle", { body: documentOf(rule("img-", days(3)), rule("tmp/", days(1))) });
@@ -299,7 +299,7 @@ test("S3: the HTTP API shows the rules of a lifecycle, and changes those for oth
 
 test("S3: a rule that was cut short by a wider one tells the time that holds, once others have taken the wider one away", () => {
   const all = put([], rule("", days(30), "all"), rule("logs/", days(90), "logs"));
-  const told = toldRules(changedRules(all, "b/", { removeAfterMs: null }), "b/");
+  const told = toS3Rules(patchRules(all, "b/", { removeAfterMs: null }), "b/");
   assert.deepEqual(
     told.map((each) => [each["Filter"], each["Expiration"]]),
     [[{ Prefix: "logs/" }, { Days: 30 }]],

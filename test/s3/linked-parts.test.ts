@@ -6,13 +6,13 @@ import { DepositoError } from "../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../node/base/ids.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
 import { partName } from "../../node/catalog/unfinished-uploads.ts";
-import { type ChecksumAlgorithm, startChecksum } from "../../node/door/s3/checksums.ts";
+import { type ChecksumAlgorithm, createChecksum } from "../../node/door/s3/checksums.ts";
 import { DepotCluster, minFreeBytes } from "../support/depot-cluster.ts";
 import { damage } from "../support/disk-faults.ts";
 import { replicaFilesIn, replicasIn, whereLies } from "../support/replicas-on-disk.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { codeOf, elements, uploadIdOf } from "./support/answers.ts";
-import { type Answer, S3Client } from "./support/s3-client.ts";
+import { S3Client, type S3Response } from "./support/s3-client.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -61,7 +61,7 @@ class Upload {
     this.#tags.set(number, answer.headers.etag ?? elements(answer.text, "ETag")[0] ?? "");
   }
 
-  complete(headers: Headers = {}, numbers = [...this.#tags.keys()]): Promise<Answer> {
+  complete(headers: Headers = {}, numbers = [...this.#tags.keys()]): Promise<S3Response> {
     const parts = numbers.map((n) => `<Part><PartNumber>${n}</PartNumber><ETag>${this.#tags.get(n)}</ETag></Part>`);
     const body = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
     cluster.calls.length = 0;
@@ -69,7 +69,7 @@ class Upload {
   }
 
   part(number: number): Promise<FileRecord> {
-    return cluster.node(0).depot.record(cluster.grant, partName(this.id, number));
+    return cluster.node(0).service.record(cluster.grant, partName(this.id, number));
   }
 }
 
@@ -152,14 +152,14 @@ for (const replicas of [1, 3])
   });
 
 test("S3 parts: an object whose count comes from its folder's rule is linked", async () => {
-  await cluster.node(0).depot.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
+  await cluster.node(0).service.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
   await (await Upload.begin("valuable/film", [first, last])).complete();
   assert.equal(didSendBytes(), false);
   await assertStored("valuable/film", first + last, 3);
 });
 
 function checksumOf(algorithm: ChecksumAlgorithm, text: string): string {
-  const running = startChecksum(algorithm);
+  const running = createChecksum(algorithm);
   running.update(Buffer.from(text));
   return running.digest().toString("base64");
 }
@@ -217,7 +217,7 @@ test("S3 parts: where a holder fails its commit, another node pulls the object",
 test("S3 parts: an abort that overtakes the completion leaves no object and no links", async () => {
   const before = await linkFolders();
   const upload = await Upload.begin("aborted", [first, last]);
-  let aborted: Promise<Answer> | undefined;
+  let aborted: Promise<S3Response> | undefined;
   cluster.onCall = async ({ type }) => {
     if (type === "commit") await (aborted ??= door.ask("DELETE", upload.url));
   };

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { codeOf, uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
-import type { Answer, S3Client } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import type { S3Client, S3Response } from "./support/s3-client.ts";
 
 const dayMs = 86_400_000;
 
-const { cluster, door: s3 } = await openDoor(2);
+const { cluster, door: s3 } = await startS3Server(2);
 
-const ask = (...asked: Parameters<S3Client["ask"]>): Promise<Answer> => s3.ask(...asked);
-const idOf = ({ headers }: Answer) => String(headers["x-amz-version-id"]);
+const ask = (...asked: Parameters<S3Client["ask"]>): Promise<S3Response> => s3.ask(...asked);
+const idOf = ({ headers }: S3Response) => String(headers["x-amz-version-id"]);
 const inDays = (days: number) => new Date(cluster.clock.wallMs() + days * dayMs).toISOString();
 const bypass = { "x-amz-bypass-governance-retention": "true" };
 
@@ -137,8 +137,8 @@ test("S3's locks: among many that are deleted, locked ones stay, and a key that 
   const many = { body: `<Delete>${objects.join("")}</Delete>` };
   const { text } = await ask("POST", `${bucket}?delete`, many);
   assert.match(text, /<Deleted><Key>b<.*<Error><Key>a<.*AccessDenied/);
-  const { depot } = cluster.node(0);
-  const { key, secret } = await depot.addKey(cluster.grant, {
+  const { service } = cluster.node(0);
+  const { key, secret } = await service.addKey(cluster.grant, {
     label: undefined,
     can: "add",
     folder: "many/",

@@ -16,6 +16,6 @@ test("S3: HEAD answers for a lost object as GET does", async () => {
   ];
   assert.deepEqual(await statuses(), [200, 200]);
   cluster.takeDown(holder);
-  await cluster.node(at).depot.removeMember(cluster.node(holder).id, { acceptLoss: true });
+  await cluster.node(at).service.removeMember(cluster.node(holder).id, { acceptLoss: true });
   assert.deepEqual(await statuses(), [403, 403]);
 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door } = await openDoor(3);
+const { cluster, door } = await startS3Server(3);
 const [leader] = cluster.ids;
 assert.ok(leader);
 for (const { replication } of cluster.nodes) replication.follow(leader);

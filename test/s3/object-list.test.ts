@@ -4,10 +4,10 @@ import fc from "fast-check";
 import { fileKey } from "../../node/catalog/keys.ts";
 import { listedFile } from "../../node/catalog/listed-file.ts";
 import { encodeFile } from "../../node/catalog/row-codec.ts";
-import { tagOf } from "../../node/door/s3/object-facts.ts";
-import { objectList } from "../../node/door/s3/object-list.ts";
+import { etagOf } from "../../node/door/s3/object-facts.ts";
+import { writeObjectList } from "../../node/door/s3/object-list.ts";
 import { lastModified } from "../../node/door/s3/operations/list-objects.ts";
-import { encodingIn } from "../../node/door/s3/page-query.ts";
+import { parseEncodingType } from "../../node/door/s3/page-query.ts";
 import { parseXml } from "../../node/door/s3/xml-reader.ts";
 import { documentShape, group, list, text } from "../../node/door/s3/xml-shape.ts";
 import { anyFile } from "../catalog/arbitraries.ts";
@@ -22,10 +22,10 @@ const anyObject = anyFile.map((file) => {
 const how = {
   root: "List",
   before: {},
-  behind: {},
-  more: {},
+  after: {},
+  extraFields: {},
   withMetadata: false,
-  keyAt: 0,
+  keyOffset: 0,
   defaultReplicas: 3,
 } as const;
 const columns = ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"];
@@ -38,7 +38,7 @@ test("S3: a list tells of each object what an answer to its reader says", () => 
       const rowOf = (file: (typeof files)[number]) =>
         listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
       const objects = areRows ? files.map(rowOf) : files;
-      const document = objectList({ ...how, objects, escaping: encodingIn(new Map()).escaping }).toString();
+      const document = writeObjectList({ ...how, objects, escaping: parseEncodingType(new Map()).escaping }).toString();
       assert.deepEqual(
         (parseXml(document.replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd"), listShape).Contents ?? []).map((object) =>
           columns.map((name) => object[name]),
@@ -46,7 +46,7 @@ test("S3: a list tells of each object what an answer to its reader says", () => 
         files.map((file) => [
           file.name.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd"),
           lastModified(file),
-          `"${tagOf(file)}"`,
+          `"${etagOf(file)}"`,
           file.attributes?.checksum?.algorithm.toUpperCase(),
           String(file.blob.sizeBytes),
         ]),
@@ -56,10 +56,10 @@ test("S3: a list tells of each object what an answer to its reader says", () => 
 });
 
 test("S3: names in a list are escaped as in the rest of the document", () => {
-  const { encode, escaping } = encodingIn(new Map([["encoding-type", "url"]]));
+  const { encode, escaping } = parseEncodingType(new Map([["encoding-type", "url"]]));
   fc.assert(
     fc.property(anyObject, (file) => {
-      const document = objectList({ ...how, objects: [file], escaping }).toString();
+      const document = writeObjectList({ ...how, objects: [file], escaping }).toString();
       assert.ok(document.includes(`<Key>${encode(file.name)}</Key>`));
     }),
   );

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
 test("S3: a depot of one node takes uploads in parts, and refuses a count that it cannot have before the first one", async () => {
-  const { door } = await openDoor();
+  const { door } = await startS3Server();
   await door.ask("PUT", "/photos");
   const begun = await door.ask("POST", "/photos/film?uploads");
   const id = uploadIdOf(begun);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
 test("Published: before a page reads a public bucket, a browser is told what the bucket's CORS rules allow", async () => {
-  const { door } = await openDoor();
+  const { door } = await startS3Server();
   const page = "https://shop.example";
   /** The origin that is let in, for a request with these fields; undefined: none is. */
   const allowed = async (origin: string, method: string, fields = "x-trace", path = "/media/a.png") => {

@@ -5,10 +5,10 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import type { PublicFolderJson, PublicFolders, Publishing } from "../../client/public-folders.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 
 /** Without a signature. */
 async function read(
@@ -176,7 +176,7 @@ test("Published: blocks of public access refuse what would be public, and shut w
 });
 
 test("Published: what is blocked stays so for a key that may not publish, and when a file with the name of the bucket is deleted", async () => {
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   const block =
     "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
   await put("/shut");
@@ -184,7 +184,7 @@ test("Published: what is blocked stays so for a key that may not publish, and wh
   await put("/shut?policy", everyoneMay("s3:GetObject", "shut/*"));
   assert.deepEqual([await put("/shut?publicAccessBlock", block), await statuses("/shut/one")], [200, [403]]);
   const terms = { label: undefined, can: "write", folder: "shut/", endsAt: undefined } as const;
-  const made = await depot.addKey(cluster.grant, terms);
+  const made = await service.addKey(cluster.grant, terms);
   const as = { clientId: made.key.keyId, secret: made.secret };
   assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
   const api = await HttpClient.open(cluster, 0);
@@ -229,7 +229,7 @@ test("Published: a website shows its index page for folders, and its error page 
 });
 
 test("Published: only one client has a public name, and a deleted bucket leaves it to others", async () => {
-  const { client, secret } = await cluster.node(0).depot.registerClient("another");
+  const { client, secret } = await cluster.node(0).service.registerClient("another");
   const other = { clientId: client.clientId, secret };
   await put("/wanted");
   assert.equal(await put("/wanted?acl", "", { "x-amz-acl": "public-read" }), 200);
@@ -242,10 +242,10 @@ test("Published: only one client has a public name, and a deleted bucket leaves 
 });
 
 test("Published: a key that may not do all makes nothing public, but may say of a file what is so", async () => {
-  const { depot } = cluster.node(0);
+  const { service } = cluster.node(0);
   const terms = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
   await put("/shared");
-  const made = await depot.addKey(cluster.grant, terms);
+  const made = await service.addKey(cluster.grant, terms);
   const as = { clientId: made.key.keyId, secret: made.secret };
   const headers = { "x-amz-acl": "public-read" };
   const upload = async () => (await door.ask("PUT", "/shared/cat.jpg", { as, body: "cat", headers })).status;

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door } = await openDoor(1, { failedAuthenticationsPerMinute: 2 });
+const { cluster, door } = await startS3Server(1, { failedAuthenticationsPerMinute: 2 });
 
 test("S3: what no HTTP parser takes is refused in S3's words, too", async () => {
   const cases = [

@@ -94,7 +94,7 @@ for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string
     const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
     const complete = (at: 0 | 1) => doors[at].ask("POST", `${url}?uploadId=${id}`, { headers: condition, body });
-    const removal = t.mock.method(cluster.node(0).depot, "remove", () =>
+    const removal = t.mock.method(cluster.node(0).service, "remove", () =>
       Promise.reject(new DepositoError("no-quorum", "the node was cut off")),
     );
     assert.equal((await complete(0))?.status, 503);
@@ -221,7 +221,7 @@ test("S3: a part that arrives after its upload was aborted leaves nothing, even 
   await arrived.promise;
   assert.equal((await doors[1].ask("DELETE", `/photos/aborted?uploadId=${id}`)).status, 204);
   const cutOff = () => Promise.reject(new DepositoError("no-quorum", "the node was cut off"));
-  const removal = t.mock.method(cluster.node(0).depot, "remove", cutOff);
+  const removal = t.mock.method(cluster.node(0).service, "remove", cutOff);
   goesOn.resolve();
   const answer = await sent;
   removal.mock.restore();
@@ -229,7 +229,7 @@ test("S3: a part that arrives after its upload was aborted leaves nothing, even 
   assert.deepEqual([answer.status, codeOf(answer)], [404, "NoSuchUpload"]);
   const prefix = hiddenName(`s3/parts/${id}/`);
   const all = { grant: cluster.grant, prefix, delimiter: undefined, after: undefined, limit: 10, withHidden: true };
-  assert.deepEqual((await cluster.node(1).depot.list(all)).records, []);
+  assert.deepEqual((await cluster.node(1).service.list(all)).records, []);
 });
 
 test("S3: what an SDK asks again to be said of a version does not undo what was said in between", async () => {

@@ -5,15 +5,15 @@ import { parseFileName } from "../../node/catalog/names.ts";
 import { remove } from "../../node/depot/remove.ts";
 import { elements } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
-import type { Asked } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import type { RequestContext } from "./support/s3-client.ts";
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 const json = { "content-type": "application/json" };
 await door.ask("PUT", "/repo");
 
-async function makeKey(can: string, folder = ""): Promise<NonNullable<Asked["as"]>> {
+async function makeKey(can: string, folder = ""): Promise<NonNullable<RequestContext["as"]>> {
   const { text } = await api.ask("POST", "/v1/keys", { headers: json, body: JSON.stringify({ can, folder }) });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };
@@ -21,12 +21,12 @@ async function makeKey(can: string, folder = ""): Promise<NonNullable<Asked["as"
 const as = await makeKey("add");
 
 /** Stores a file as restic names it, and returns its name. */
-async function store(folder: string, body: string, headers: Asked["headers"] = {}): Promise<string> {
+async function store(folder: string, body: string, headers: RequestContext["headers"] = {}): Promise<string> {
   const name = `${folder}${hash("sha256", body)}`;
   assert.equal((await door.ask("PUT", `/${name}`, { body, headers })).status, 200);
   return name;
 }
-const statusOf = async (method: string, name: string, asked: Asked = {}) =>
+const statusOf = async (method: string, name: string, asked: RequestContext = {}) =>
   (await door.ask(method, `/${name}`, asked)).status;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 
@@ -55,7 +55,7 @@ test("Add-only key: it deletes nothing else, and a key that only reads deletes n
 
 test("Add-only key: a file that replaces the lock before the log decides is not deleted", async () => {
   const name = parseFileName(await store("repo/locks/", "6"));
-  const { depot, replication } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   const overtaken: typeof replication = Object.create(replication, {
     catalog: { value: replication.catalog },
     propose: {
@@ -65,8 +65,8 @@ test("Add-only key: a file that replaces the lock before the log decides is not 
       },
     },
   });
-  const terms = { grant: await depot.authenticate(as), ifMatch: undefined, ifNoneMatch: undefined };
-  const removal = remove({ replication: overtaken, clock: cluster.clock }, name, { ...terms, hasLeft: () => false });
+  const terms = { grant: await service.authenticate(as), ifMatch: undefined, ifNoneMatch: undefined };
+  const removal = remove({ replication: overtaken, clock: cluster.clock }, name, { ...terms, isAborted: () => false });
   await assert.rejects(removal, { code: "precondition-failed" });
   assert.equal((await door.ask("GET", `/${name}`)).text, "a backup");
 });

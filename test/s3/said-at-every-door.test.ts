@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
-  type FileTerms,
-  type TermName,
-  termFields,
-  termHeaders,
-  termKeys,
-  termNames,
+  type FileMetadata,
+  type MetadataField,
+  metadataFields,
+  metadataHeaderNames,
+  metadataHeaders,
+  tusMetadataKeys,
 } from "../../client/file-terms.ts";
 import { DepositoClient } from "../../client/index.ts";
 import type { FileRecordJson, RecordPage } from "../../client/wire.ts";
 import { levelOfCommand } from "../../node/catalog/command-layouts.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readFile } from "../../node/catalog/tables.ts";
-import { timeOf } from "../../node/door/s3/object-lock.ts";
+import { parseIsoTime } from "../../node/door/s3/object-lock.ts";
 import { signPolicy } from "../../node/door/s3/signature.ts";
 import { backupOf, contentOf } from "../backup/support.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
@@ -22,14 +22,14 @@ import { startS3Nodes } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 /** One value of each; what is added to the terms needs one here, and is held against every door. */
-const said: { readonly [Name in TermName]: NonNullable<FileTerms[Name]> } = {
+const said: { readonly [Name in MetadataField]: NonNullable<FileMetadata[Name]> } = {
   replicas: 1,
   contentType: "text/x-said",
   description: "o gato no telhado, 屋根の上",
   sourceModifiedAt: "1969-12-31T23:59:59.001Z",
   sourceMode: "0000",
 };
-const fields = Object.fromEntries(Object.entries(termHeaders(said)).map(([name, value]) => [name, String(value)]));
+const fields = Object.fromEntries(Object.entries(metadataHeaders(said)).map(([name, value]) => [name, String(value)]));
 
 let cluster = await startS3Nodes(2);
 let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
@@ -78,7 +78,7 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
       return http.ask("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(said) });
     }),
   "in-parts": (name) =>
-    does(() => inParts(name, Object.fromEntries(termNames.map((term) => [termKeys[term], said[term]])))),
+    does(() => inParts(name, Object.fromEntries(metadataFields.map((term) => [tusMetadataKeys[term], said[term]])))),
   library: async (name) => void (await library().put(`said/${name}`, name, said)),
   "library-in-parts": async (name) => {
     const { size } = new Blob([name]);
@@ -123,7 +123,7 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
     const given = {
       key: name,
       "x-amz-credential": `${cluster.client}/${scope.date}/${scope.region}/s3/aws4_request`,
-      ...Object.fromEntries(termNames.map((term) => [termFields[term], String(said[term])])),
+      ...Object.fromEntries(metadataFields.map((term) => [metadataHeaderNames[term], String(said[term])])),
     };
     const conditions = Object.keys(given).map((field) => ["starts-with", `$${field}`, ""]);
     const expiration = new Date(now.getTime() + 60_000).toISOString();
@@ -139,7 +139,7 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
 };
 
 const termsIn = (record: Partial<FileRecordJson>) =>
-  Object.fromEntries(termNames.map((name) => [name, record[name]])) as typeof said;
+  Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof said;
 
 for (const [name, bringTo] of Object.entries(doors))
   test(`Said of a file: ${name} passes on each term, and every answer has it`, async () => {
@@ -169,7 +169,7 @@ test("Said of a file: a repeated deposit gets the first answer, and none that sa
 test("Said of a file: a text of several lines is refused with the cause", async () => {
   const description = "two\nlines";
   await assert.rejects(library().put("said/lines", "text", { description }), /description: must be one line of text/);
-  const answer = await inParts("lines", { [termKeys.description]: description });
+  const answer = await inParts("lines", { [tusMetadataKeys.description]: description });
   assert.deepEqual([answer.status, /Description must be one line of text/.test(answer.text)], [400, true]);
 });
 
@@ -182,9 +182,9 @@ test("Said of a file: an empty description removes it, whether the same bytes co
 });
 
 test("Said of a file: a day that there is not is refused, and not taken for one of the next month", async () => {
-  const headers = { [termFields.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
+  const headers = { [metadataHeaderNames.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
   assert.equal((await http.ask("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
-  assert.equal(timeOf("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
+  assert.equal(parseIsoTime("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
 });
 
 test("Said of a file: a backup has it", async () => {
@@ -201,7 +201,7 @@ test("Said of a file: a group that does not know a term yet takes no bytes with 
   cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
   [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
   try {
-    assert.equal((await inParts("parts", { [termKeys.description]: "a cat" })).status, 503);
+    assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
     assert.equal((await http.ask("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
     assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were taken in vain");
     const own = Object.entries(fields).filter(([name]) => name.includes("-source-"));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shareLink } from "../../client/share-link.ts";
 import { S3Error } from "../../node/door/s3/errors.ts";
-import { readSignature, verify } from "../../node/door/s3/signature.ts";
+import { parseSignatureV4, verifySignatureV4 } from "../../node/door/s3/signature.ts";
 import { requestTarget } from "../../node/door/target.ts";
 
 test("Share link: it opens its file, whatever the name, until it expires", () => {
@@ -14,9 +14,9 @@ test("Share link: it opens its file, whatever the name, until it expires", () =>
     assert.equal(decodeURIComponent(target.path), `/all-files/${name}`);
     const request = { method: "GET", headers: { host: url.host }, rawHeaders: ["Host", url.host] };
     const signed = { request, target, query: new Map(url.searchParams) };
-    const stated = readSignature(signed, now.getTime() + 60_000);
+    const stated = parseSignatureV4(signed, now.getTime() + 60_000);
     assert.ok(stated);
-    verify(stated, signed, "secret");
-    assert.throws(() => readSignature(signed, now.getTime() + 61_000), S3Error);
+    verifySignatureV4(stated, signed, "secret");
+    assert.throws(() => parseSignatureV4(signed, now.getTime() + 61_000), S3Error);
   }
 });

@@ -1,41 +1,41 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemClock } from "../../node/base/clock.ts";
-import { SharedPlaces } from "../../node/base/shared-places.ts";
-import { newDoorShares } from "../../node/door/context.ts";
+import { FairSharePool } from "../../node/base/shared-places.ts";
+import { createAdmissionControl } from "../../node/door/context.ts";
 import { startS3Nodes } from "./support/open-door.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 const cluster = await startS3Nodes();
 
 test("S3: what is under way at the other door of the node takes places here, too, and a health check needs none", async () => {
-  const places = newDoorShares({ clock: systemClock, limits: { requestsUnderWay: 2 } });
+  const places = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 2 } });
   const s3 = await S3Client.open(cluster, 0, {}, places);
   for (const [owners, owner] of [
     [places.addresses, "127.0.0.1"],
     [places.clients, cluster.client],
   ] as const) {
-    assert.ok(owners.take(owner));
+    assert.ok(owners.tryAcquire(owner));
     assert.equal((await s3.ask("GET", "/")).status, 503);
     assert.equal((await fetch(`http://127.0.0.1:${s3.port}/minio/health/live`)).status, 200);
-    owners.leave(owner);
+    owners.release(owner);
     assert.equal((await s3.ask("GET", "/")).status, 200);
   }
 });
 
 /** Notes how much is taken at a time. */
-class NotedPlaces extends SharedPlaces {
+class NotedPlaces extends FairSharePool {
   readonly taken: number[] = [];
 
-  override take(owner: string, count = 1): boolean {
+  override tryAcquire(owner: string, count = 1): boolean {
     this.taken.push(count);
-    return super.take(owner, count);
+    return super.tryAcquire(owner, count);
   }
 }
 
 test("S3: each long document takes its part of the memory that all share, whatever it is for", async () => {
   const memory = new NotedPlaces(64 << 20);
-  const shares = newDoorShares({ clock: systemClock, limits: { requestsUnderWay: 8 } }, memory);
+  const shares = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
   const s3 = await S3Client.open(cluster, 0, {}, shares);
   const padding = " ".repeat(100_000);
   await s3.ask("PUT", "/photos");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import type { SignedRequest } from "../../node/door/s3/signature.ts";
-import { readPlainSignature, verifyPlain } from "../../node/door/s3/signature-v2.ts";
+import { parseSignatureV2, verifySignatureV2 } from "../../node/door/s3/signature-v2.ts";
 import { requestTarget } from "../../node/door/target.ts";
 import { refusedWith } from "./support/answers.ts";
 
@@ -17,9 +17,9 @@ function requestOf(method: string, url: string, headers: Record<string, string>,
 }
 
 function verified(request: SignedRequest, at = nowMs): void {
-  const stated = readPlainSignature(request, at);
+  const stated = parseSignatureV2(request, at);
   assert.ok(stated);
-  verifyPlain(stated, request, secret);
+  verifySignatureV2(stated, request, secret);
 }
 
 const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signature}`;

@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { canonicalRequest, sha256Hex } from "../../node/door/s3/canonical-request.ts";
-import { chooseOperation } from "../../node/door/s3/operations.ts";
-import { readSignature, type SignedRequest, signChunk, signPolicy, verify } from "../../node/door/s3/signature.ts";
-import { addressIn } from "../../node/door/s3/target.ts";
+import { routeRequest } from "../../node/door/s3/operations.ts";
+import {
+  parseSignatureV4,
+  type SignedRequest,
+  signChunk,
+  signPolicy,
+  verifySignatureV4,
+} from "../../node/door/s3/signature.ts";
+import { parseAddress } from "../../node/door/s3/target.ts";
 import { requestTarget } from "../../node/door/target.ts";
 import { refusedWith } from "./support/answers.ts";
 import { signRequest } from "./support/sign-request.ts";
@@ -41,9 +47,9 @@ const getWithRange = {
 };
 
 function verified(request: SignedRequest, at = nowMs) {
-  const stated = readSignature(request, at);
+  const stated = parseSignatureV4(request, at);
   assert.ok(stated);
-  return verify(stated, request, secret);
+  return verifySignatureV4(stated, request, secret);
 }
 
 test("S3 signature: a signed GET is recognised", () => {
@@ -142,7 +148,7 @@ test("S3 signature: a link may sign in a header field what the body is", () => {
   const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
   const signed = requestOf("PUT", `${path}?${query}&X-Amz-Signature=${signPolicy(secret, scope, text)}`, headers);
   verified(signed);
-  assert.equal(readSignature(signed, nowMs)?.payload, noBytes);
+  assert.equal(parseSignatureV4(signed, nowMs)?.payload, noBytes);
 });
 
 test("S3 signature: the time may be in the Date field, and what stands for the body need not be signed twice", () => {
@@ -176,7 +182,7 @@ test("S3 signature: what CloudFront adds to each request need not be signed", ()
 
 test("S3 signature: parameters of a link that begin with x- are for a log, and ask for nothing", () => {
   const logged = requestOf("GET", "/photos/cat.jpg?x-user=johndoe&X-Trace=1", { Host: "h" });
-  assert.equal(chooseOperation({ ...logged, bucket: "photos", key: "cat.jpg" }).route, "s3 GET /{bucket}/{key}");
+  assert.equal(routeRequest({ ...logged, bucket: "photos", key: "cat.jpg" }).route, "s3 GET /{bucket}/{key}");
 });
 
 /** What an SDK signs, as it comes behind a proxy that writes `sent` in its place. */
@@ -199,7 +205,7 @@ function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record
     Authorization: authorization(signedHeaders.join(";"), signature),
   });
   const domains = ["s3.example.org"];
-  return { ...request, ...addressIn(request.target, request.request.headers, domains) };
+  return { ...request, ...parseAddress(request.target, request.request.headers, domains) };
 }
 
 test("S3 signature: an Accept-Encoding that a proxy has changed or left out is taken for the one that SDKs sign", () => {

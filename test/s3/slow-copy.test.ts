@@ -4,19 +4,19 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
 /** A copy fails after it. */
 let whenSeen: Promise<unknown> = Promise.resolve();
 const copying = { headers: { "x-amz-copy-source": "photos/source" } };
 
-const { cluster, door } = await openDoor();
+const { cluster, door } = await startS3Server();
 await door.ask("PUT", "/photos");
 await door.ask("PUT", "/photos/source", { body: "the source" });
-const { depot } = cluster.node(0);
-const { deposit } = depot;
+const { service } = cluster.node(0);
+const { deposit } = service;
 // After a second the answer to a copy has begun, though it is not made.
-depot.deposit = async (request) => {
+service.deposit = async (request) => {
   cluster.clock.advance(1000);
   if (request.name === "photos/moved") return deposit(request);
   await whenSeen;
@@ -45,16 +45,16 @@ test("S3: an answer that begins before its copy is made ends with what came of i
 });
 
 test("S3: so does the deletion of many objects, however long their names are", async () => {
-  const { depot } = cluster.node(0);
-  const { changeMany } = depot;
-  depot.changeMany = async (...asked) => {
+  const { service } = cluster.node(0);
+  const { changeBatch } = service;
+  service.changeBatch = async (...asked) => {
     cluster.clock.advance(1000);
-    return await changeMany(...asked);
+    return await changeBatch(...asked);
   };
   const keys = Array.from({ length: 200 }, (_, at) => `${at}${"&amp;".repeat(900)}`);
   const body = `<Delete>${keys.map((key) => `<Object><Key>${key}</Key></Object>`).join("")}</Delete>`;
   const answer = await door.ask("POST", "/photos?delete", { body });
-  depot.changeMany = changeMany;
+  service.changeBatch = changeBatch;
   assert.match(answer.text, /^<\?xml [^>]*>\s+<DeleteResult [^]*<\/DeleteResult> +$/);
   assert.equal(answer.text.match(/<Deleted>/g)?.length, keys.length);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addressIn } from "../../node/door/s3/target.ts";
+import { parseAddress } from "../../node/door/s3/target.ts";
 
 test("S3: of two domains, one below the other, the longer one ends the name of the bucket", () => {
   for (const domains of [
@@ -8,7 +8,7 @@ test("S3: of two domains, one below the other, the longer one ends the name of t
     ["eu.s3.test", "s3.test"],
   ]) {
     const inHost = (host: string) => {
-      const { bucket, key } = addressIn({ path: "/a/b" }, { host }, domains);
+      const { bucket, key } = parseAddress({ path: "/a/b" }, { host }, domains);
       return { bucket, key };
     };
     assert.deepEqual(inHost("photos.eu.s3.test:4201"), { bucket: "photos", key: "a/b" });

@@ -6,9 +6,9 @@ import { parseFileName } from "../../node/catalog/names.ts";
 import { noPreconditions } from "../support/depot-cluster.ts";
 import { elements, uploadIdOf } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door: s3 } = await openDoor();
+const { cluster, door: s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 await s3.ask("PUT", "/photos");
 
@@ -180,9 +180,9 @@ test("S3: a header field that is too long to be kept is refused by its name, bef
 
 test("S3: metadata that a former release kept under a name that no header field has does not keep the object from being read", async () => {
   await s3.ask("PUT", "/photos/named", { body: "bytes" });
-  const terms = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
+  const metadata = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
   const name = parseFileName("photos/named");
-  await cluster.node(0).depot.edit({ grant: cluster.grant, name, terms, preconditions: noPreconditions });
+  await cluster.node(0).service.edit({ grant: cluster.grant, name, metadata, preconditions: noPreconditions });
   const { status, headers } = await s3.ask("GET", "/photos/named");
   assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
 });

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { elements } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { cluster, door: s3 } = await openDoor(1);
+const { cluster, door: s3 } = await startS3Server(1);
 const on = { body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" };
 
 /** Each page is asked for when the one before it has been dealt with. */

@@ -3,16 +3,16 @@ import { test } from "node:test";
 import type { AllRules } from "../../client/folder-rules.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
-import { placeOf } from "../../node/depot/history/list.ts";
+import { versionRefOf } from "../../node/depot/history/list.ts";
 import { codeOf, elements } from "./support/answers.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { openDoor } from "./support/open-door.ts";
-import type { Answer, S3Client } from "./support/s3-client.ts";
+import { startS3Server } from "./support/open-door.ts";
+import type { S3Client, S3Response } from "./support/s3-client.ts";
 
-const { cluster, door: s3 } = await openDoor(2);
+const { cluster, door: s3 } = await startS3Server(2);
 
-const ask = (...asked: Parameters<S3Client["ask"]>): Promise<Answer> => s3.ask(...asked);
-const idOf = ({ headers }: Answer) => headers["x-amz-version-id"];
+const ask = (...asked: Parameters<S3Client["ask"]>): Promise<S3Response> => s3.ask(...asked);
+const idOf = ({ headers }: S3Response) => headers["x-amz-version-id"];
 
 function versioning(status: "Enabled" | "Suspended"): string {
   return `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
@@ -170,7 +170,7 @@ function linesIn(xml: string): string[] {
 }
 
 test("S3's versions: what has no id and ends while they are off can be had back, and S3 does not show it", async (t) => {
-  const { rules, versions } = cluster.node(0).depot;
+  const { rules, versions } = cluster.node(0).service;
   await rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
   t.after(() => rules.set(cluster.grant, "", { keepFormerMs: null }));
   const bucket = await newBucket("undo");
@@ -191,7 +191,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   const request = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
   const [last, ...others] = (await versions.list(request)).versions;
   assert.equal(others.length, 2);
-  await versions.revert({ grant: cluster.grant, hasLeft: () => false, ...placeOf(last?.record as FileRecord) });
+  await versions.revert({ grant: cluster.grant, isAborted: () => false, ...versionRefOf(last?.record as FileRecord) });
   const back = await ask("GET", `${bucket}/a`);
   assert.deepEqual([back.text, idOf(back)], ["three", "null"]);
 });
@@ -239,7 +239,7 @@ test("S3's versions: a bucket with versions is not empty; without them it goes, 
   await ask("PUT", "/ends");
   const rule = { keepFormerMs: 1000 };
   const grant = cluster.grant;
-  await cluster.node(0).depot.rules.set(grant, "ends/", rule);
+  await cluster.node(0).service.rules.set(grant, "ends/", rule);
   for (const method of ["PUT", "DELETE"]) await ask(method, "/ends/early", { body: method === "PUT" ? "1" : "" });
   const bucket = await newBucket("ends");
   const id = await put(`${bucket}/a`, "1");
@@ -248,7 +248,7 @@ test("S3's versions: a bucket with versions is not empty; without them it goes, 
   assert.equal(await end(), 409);
   await ask("DELETE", `${bucket}/a?versionId=${id}`);
   assert.deepEqual([idOf(await ask("DELETE", `${bucket}/a?versionId=${marker}`)), await end()], [marker, 204]);
-  const rules = (await cluster.node(0).depot.rules.list(grant)).filter(({ folder }) => folder === "ends/");
+  const rules = (await cluster.node(0).service.rules.list(grant)).filter(({ folder }) => folder === "ends/");
   assert.deepEqual(rules, [], "a new bucket of that name inherits nothing");
 });
 
@@ -344,7 +344,7 @@ test("S3's versions: a key ends and reads them only as far as it may do that wit
   const keyFor = async (can: "read" | "add" | "write", folder: string) => {
     const { key, secret } = await cluster
       .node(0)
-      .depot.addKey(cluster.grant, { can, folder, label: undefined, endsAt: undefined });
+      .service.addKey(cluster.grant, { can, folder, label: undefined, endsAt: undefined });
     return { clientId: key.keyId, secret };
   };
   const statuses = async (as: { readonly clientId: string; readonly secret: string }) => {
@@ -416,7 +416,7 @@ test("S3's versions: a repeated deletion by id ends nothing that came since, and
 test("S3's versions: a deletion of the version null on conditions ends no other that takes its place meanwhile", async (t) => {
   const bucket = await newBucket("overtaken");
   await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
-  const verbs = cluster.node(0).depot.versions.s3;
+  const verbs = cluster.node(0).service.versions.s3;
   const find = verbs.find.bind(verbs);
   for (const [key, isThere] of [
     ["there", true],

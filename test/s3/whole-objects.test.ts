@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { uploadIdOf } from "./support/answers.ts";
-import { openDoor } from "./support/open-door.ts";
+import { startS3Server } from "./support/open-door.ts";
 
-const { door } = await openDoor();
+const { door } = await startS3Server();
 await door.ask("PUT", "/photos");
 await door.ask("PUT", "/photos/film", { body: "the whole film" });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { S3Error } from "../../node/door/s3/errors.ts";
-import { plainDocument, xmlDocument } from "../../node/door/s3/xml.ts";
+import { xmlDocument, xmlDocumentWithoutNamespace } from "../../node/door/s3/xml.ts";
 import { parseXml, xmlReader } from "../../node/door/s3/xml-reader.ts";
 import { documentShape, flag, group, list, text } from "../../node/door/s3/xml-shape.ts";
 
@@ -25,7 +25,7 @@ test("S3 XML: what no XML may have is a reference in a list, never another name,
   const without = ["\uffff", "\ufffe", "\u0000", "\u0001", "\u001f"];
   const Key = `a${without.join("b")}`;
   assert.match(xmlDocument("List", { Key }), /<Key>a&#xffff;b&#xfffe;b&#x0;b&#x1;b&#x1f;<\/Key>/);
-  const error = plainDocument("Error", { Key: `${Key}\r` });
+  const error = xmlDocumentWithoutNamespace("Error", { Key: `${Key}\r` });
   assert.equal(
     parseXml(error, documentShape("Error", { Key: text() })).Key,
     `a${without.map(() => "\ufffd").join("b")}\r`,

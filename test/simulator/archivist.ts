@@ -6,8 +6,8 @@ import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
 import type { Command, FileRecord } from "../../node/catalog/types.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import { placeOf } from "../../node/depot/history/list.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import { versionRefOf } from "../../node/depot/history/list.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { orderThrough } from "./ordering.ts";
@@ -86,10 +86,10 @@ export class Archivist {
         check: "LocksHold",
         what: `the locked version ${blobId} of ${name}`,
         value,
-        find: async (depot, grant) => {
-          const found = (await versionsBy(depot, grant)).find(({ blob }) => blob.blobId === blobId);
+        find: async (service, grant) => {
+          const found = (await versionsBy(service, grant)).find(({ blob }) => blob.blobId === blobId);
           if (found === undefined) throw new DepositoError("file-not-found", "it is no version any more");
-          return await depot.versions.retrieve(grant, placeOf(found));
+          return await service.versions.retrieve(grant, versionRefOf(found));
         },
       });
     this.#world.coverage.count("versions locked", this.#locked.size);
@@ -98,7 +98,7 @@ export class Archivist {
   async #deposit(client: SimulatedClient, door: NodeId, attributes: FileAttributes): Promise<void> {
     this.#sent += 1;
     const value = `archive-${this.#world.plan.seed}-${this.#sent}`;
-    const answer = await client.deposit({ name, bytes: bytesOf(value), door, terms: { attributes } });
+    const answer = await client.deposit({ name, bytes: bytesOf(value), door, metadata: { attributes } });
     if (answer.type === "done" && locks.includes(attributes)) this.#locked.set(answer.value.record.blob.blobId, value);
   }
 
@@ -122,13 +122,13 @@ export class Archivist {
   /** An operator's way to remove all that a client has. It is disabled by that. */
   async #removeClient(client: SimulatedClient, door: NodeId): Promise<void> {
     const { clientId } = client.credentials;
-    await callDoor(this.#world, door, (depot) => depot.removeClient(clientId));
+    await callDoor(this.#world, door, (service) => service.removeClient(clientId));
     await this.#enable(client, door);
   }
 
   async #enable({ credentials }: SimulatedClient, door: NodeId): Promise<boolean> {
     const enabled = { isDisabled: false };
-    const answer = await callDoor(this.#world, door, (depot) => depot.editClient(credentials.clientId, enabled));
+    const answer = await callDoor(this.#world, door, (service) => service.editClient(credentials.clientId, enabled));
     return answer.type === "done";
   }
 }
@@ -136,24 +136,24 @@ export class Archivist {
 function attacksOn(version: FileRecord, now: FileRecord | undefined, at: number): readonly Command[] {
   const { clientId, name: standsAs } = version;
   const { position } = entryOf(version);
-  const change = { clientId, name: standsAs, preconditions: noPreconditions, at, mayShorten: true } as const;
+  const change = { clientId, name: standsAs, preconditions: noPreconditions, at, bypassesGovernance: true } as const;
   const edit = { type: "edit", ...change, replicas: undefined, contentType: undefined, ranking: [] } as const;
   return [
     { ...edit, newName: elsewhere },
     { ...edit, attributes: { retention: { mode: "governance", until: 0 } } },
     { ...edit, newName: name, replaces: now?.blob.blobId },
-    { type: "remove", ...change, isForGood: true },
+    { type: "remove", ...change, isPermanent: true },
     { type: "remove", ...change },
-    { type: "remove-entry", clientId, name, entry: { type: "version", position }, at, mayShorten: true },
+    { type: "remove-entry", clientId, name, entry: { type: "version", position }, at, bypassesGovernance: true },
   ];
 }
 
 async function isRuled(client: SimulatedClient, change: RulesChange, door?: NodeId): Promise<boolean> {
-  return (await client.ask((depot, grant) => depot.rules.set(grant, folder, change), door)).type === "done";
+  return (await client.ask((service, grant) => service.rules.set(grant, folder, change), door)).type === "done";
 }
 
 /** The file as it is now, and its former versions, the newest first. */
-async function versionsBy(depot: Depot, grant: Grant): Promise<readonly FileRecord[]> {
+async function versionsBy(service: Service, grant: Grant): Promise<readonly FileRecord[]> {
   const all = { of: { name }, onlyRemoved: false, after: undefined, limit: 1000 };
-  return (await depot.versions.list({ grant, ...all })).versions.map(({ record }) => record);
+  return (await service.versions.list({ grant, ...all })).versions.map(({ record }) => record);
 }

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import type { ClientId, NodeId } from "../../node/base/ids.ts";
-import type { BlobFacts } from "../../node/catalog/types.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { BlobInfo } from "../../node/catalog/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import type { World } from "./world.ts";
 
 /** What a client learns of a call through a door. */
@@ -27,7 +27,7 @@ export interface Credentials {
 export function callDoor<T>(
   world: World,
   node: NodeId,
-  work: (depot: Depot, clock: Clock) => Promise<T>,
+  work: (service: Service, clock: Clock) => Promise<T>,
 ): Promise<Answer<T>> {
   const { hosts, timeline } = world;
   const { promise, resolve } = Promise.withResolvers<Answer<T>>();
@@ -47,7 +47,7 @@ export function callDoor<T>(
         forget();
         if (!process.isDead) answer(of);
       };
-      work(options.depot, process.clock).then(
+      work(options.service, process.clock).then(
         (value) => settle({ type: "done", value }),
         (error: unknown) => {
           if (error instanceof DepositoError) {
@@ -69,7 +69,7 @@ export function isRefusedUntilUpgraded({ message }: DepositoError): boolean {
 }
 
 /** Whether the blob has the bytes that stand for a value. */
-export function isValueOf(value: string, { sha256 }: Pick<BlobFacts, "sha256">): boolean {
+export function isValueOf(value: string, { sha256 }: Pick<BlobInfo, "sha256">): boolean {
   return createHash("sha256").update(bytesOf(value)).digest("hex") === sha256;
 }
 

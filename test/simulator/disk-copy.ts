@@ -30,7 +30,7 @@ export async function putBack(disk: StorageDisk, folder: string, copy: Directory
       await disk.syncFile(fd);
       disk.close(fd);
     } else {
-      const level = await disk.createLevel(thing.path, { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+      const level = await disk.createLevelDb(thing.path, { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
       await level.write(thing.rows, { sync: true });
       await level.close();
     }

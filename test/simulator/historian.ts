@@ -1,7 +1,7 @@
 import type { NodeId, Version } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { bytesOf } from "./client.ts";
 import type { FaultName } from "./faults/fault.ts";
 import { mustBeKept } from "./kept-content.ts";
@@ -44,7 +44,7 @@ export class Historian {
       await timeline.pause(random.between(50, 400));
       const lot = random.next();
       if (lot < 0.6) await this.#deposit(`history-${this.#world.plan.seed}-${sent}`);
-      else if (lot < 0.8) await this.#ask((depot, grant) => depot.remove(name, { grant, ...noPreconditions }));
+      else if (lot < 0.8) await this.#ask((service, grant) => service.remove(name, { grant, ...noPreconditions }));
       else await this.#revert();
     }
     coverage.count("versions kept", this.#contents.size);
@@ -61,13 +61,13 @@ export class Historian {
           check: "VersionsKept",
           what: `version ${version} of ${name}`,
           value,
-          find: (depot, grant) => depot.versions.retrieve(grant, { name, version }),
+          find: (service, grant) => service.versions.retrieve(grant, { name, version }),
         });
     const endMs = timeline.nowMs + limitMs;
     const isFreed = async () => {
-      const left = await this.#ask(async (depot, grant) => {
-        const { former } = await depot.account(grant);
-        return former?.files ?? 0;
+      const left = await this.#ask(async (service, grant) => {
+        const { noncurrent } = await service.account(grant);
+        return noncurrent?.files ?? 0;
       }, this.#random.pick(members));
       return left === 0;
     };
@@ -89,17 +89,17 @@ export class Historian {
     if (this.#contents.size === 0) return;
     const [version, value] = this.#random.pick([...this.#contents]);
     this.#contents.delete(version);
-    const record = await this.#ask((depot, grant) => depot.versions.revert({ grant, name, version }));
+    const record = await this.#ask((service, grant) => service.versions.revert({ grant, name, version }));
     if (record !== undefined) this.#contents.set(record.version, value);
     if (record !== undefined) this.#world.coverage.count("versions brought back");
   }
 
   async #keep(keepFormerMs: number): Promise<boolean> {
-    return (await this.#ask((depot, grant) => depot.rules.set(grant, "", { keepFormerMs }))) !== undefined;
+    return (await this.#ask((service, grant) => service.rules.set(grant, "", { keepFormerMs }))) !== undefined;
   }
 
   /** Undefined: there was no answer, or a refusal. */
-  async #ask<T>(work: (depot: Depot, grant: Grant) => Promise<T>, door?: NodeId): Promise<T | undefined> {
+  async #ask<T>(work: (service: Service, grant: Grant) => Promise<T>, door?: NodeId): Promise<T | undefined> {
     const answer = await this.#client?.ask(work, door);
     return answer?.type === "done" ? answer.value : undefined;
   }

@@ -21,14 +21,15 @@ export async function joinParts(world: World, isOver: () => boolean): Promise<vo
     );
     // Parts share their holders where these are all nodes, or the door alone. Elsewhere the body may have to be sent.
     const door = random.pick(world.nodes).id;
-    const terms = { contentType: "text/plain", replicas: random.pick([world.plan.minReplicas, world.plan.nodes]) };
+    const metadata = { contentType: "text/plain", replicas: random.pick([world.plan.minReplicas, world.plan.nodes]) };
     const parts: FileRecord[] = [];
     for (const [at, bytes] of pieces.entries()) {
-      const answer = await client.deposit({ name: `part-${at}`, bytes, door, terms });
+      const answer = await client.deposit({ name: `part-${at}`, bytes, door, metadata });
       if (answer.type === "done") parts.push(answer.value.record);
     }
     if (parts.length === pieces.length) await join(world, client, { name: random.pick(names), parts, pieces, door });
-    for (const { name } of parts) await client.ask((depot, grant) => depot.remove(name, { ...noPreconditions, grant }));
+    for (const { name } of parts)
+      await client.ask((service, grant) => service.remove(name, { ...noPreconditions, grant }));
     await read(client, random.pick(names));
     await world.timeline.pause(random.between(50, 1500));
   }
@@ -49,13 +50,13 @@ async function join(world: World, client: SimulatedClient, { name, parts, pieces
     parts,
     declaredBytes: whole.length,
     declaredSha256: undefined,
-    terms: { contentType: "text/plain", replicas: parts[0]?.replicas },
+    metadata: { contentType: "text/plain", replicas: parts[0]?.replicas },
     preconditions: noPreconditions,
-    bodyAwaited: false,
-    wantBody: () => void (body.isWanted = true),
+    expectsContinue: false,
+    requestBody: () => void (body.isWanted = true),
   };
   const answer = await client.ask(
-    (depot, grant) => depot.deposit({ ...request, grant, body: inOnePiece(whole) }),
+    (service, grant) => service.deposit({ ...request, grant, body: inOnePiece(whole) }),
     door,
   );
   if (answer.type !== "done") return;
@@ -64,8 +65,8 @@ async function join(world: World, client: SimulatedClient, { name, parts, pieces
 }
 
 async function read(client: SimulatedClient, name: string): Promise<void> {
-  const answer = await client.ask(async (depot, grant) => {
-    const retrieval = await depot.retrieve(grant, parseFileName(name));
+  const answer = await client.ask(async (service, grant) => {
+    const retrieval = await service.retrieve(grant, parseFileName(name));
     const { sizeBytes, sha256 } = retrieval.record.blob;
     const chunks: Buffer[] = [];
     for await (const chunk of retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal))

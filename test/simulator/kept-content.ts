@@ -1,6 +1,6 @@
 import { hasCode } from "../../node/base/errors.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import type { Depot, Retrieval } from "../../node/depot/types.ts";
+import type { Retrieval, Service } from "../../node/depot/types.ts";
 import { bytesOf } from "./client.ts";
 import type { SimulatedClient } from "./simulated-client.ts";
 import { type CheckName, must } from "./violation.ts";
@@ -18,7 +18,7 @@ interface Kept {
   /** For the message. */
   readonly what: string;
   readonly value: string;
-  readonly find: (depot: Depot, grant: Grant) => Promise<Retrieval>;
+  readonly find: (service: Service, grant: Grant) => Promise<Retrieval>;
 }
 
 /** When all is quiet, a kept content can be read. Where disks were harmed its bytes may be lost with them, but never its row. */
@@ -29,9 +29,9 @@ export async function mustBeKept(
 ): Promise<void> {
   const { timeline, isHarmed } = world;
   for (const beganMs = timeline.nowMs; ; await timeline.pause(lookEveryMs)) {
-    const answer = await client.ask(async (depot, grant) => {
+    const answer = await client.ask(async (service, grant) => {
       try {
-        const { record, read } = await find(depot, grant);
+        const { record, read } = await find(service, grant);
         const chunks: Buffer[] = [];
         const whole = { start: 0, end: record.blob.sizeBytes };
         for await (const chunk of read(whole, new AbortController().signal)) chunks.push(Buffer.from(chunk));

@@ -24,9 +24,9 @@ export async function lowerAfterRot(
   const random = new SeededChance(plan.seed, "lowered count");
   const client = new SimulatedClient(world, random, credentials);
   const deposit = () =>
-    client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), terms: { replicas: 2 } });
-  const edit = { name, terms: { replicas: 1 }, preconditions: noPreconditions };
-  const lower = () => client.ask((depot, grant) => depot.edit({ ...edit, grant }), random.pick(members));
+    client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), metadata: { replicas: 2 } });
+  const edit = { name, metadata: { replicas: 1 }, preconditions: noPreconditions };
+  const lower = () => client.ask((service, grant) => service.edit({ ...edit, grant }), random.pick(members));
   const record = () => checks.replicas.files().find((file) => file.name === name);
   await insist(world, `${name} is deposited`, deposit);
   await timeline.pause(appliedWithinMs);
@@ -52,7 +52,7 @@ export async function depositOverRot(
   const client = new SimulatedClient(world, random, credentials);
   for (const { blob } of checks.replicas.files().filter((file) => file.name === name))
     for (const id of checks.copies.holdersOf(blob.blobId)) world.node(id).rot(blob.blobId, random);
-  const deposit = () => client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), terms: {} });
+  const deposit = () => client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), metadata: {} });
   const calledAt = timeline.nowMs;
   const { record } = await insist(world, `${name} is deposited over its rot`, deposit);
   checks.acknowledged(record, calledAt);

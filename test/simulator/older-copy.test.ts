@@ -55,7 +55,7 @@ class Group {
 
   /** Something that a majority commits, and time enough for nodes to tell each other how they are. */
   async change(door: SimulatedNode): Promise<void> {
-    const register = () => callDoor(this.world, door.id, (depot) => depot.registerClient("c"));
+    const register = () => callDoor(this.world, door.id, (service) => service.registerClient("c"));
     // A door that is brought up to date by a snapshot asks for another try.
     while ((await register()).type !== "done") await this.world.timeline.pause(20);
     await this.world.timeline.pause(3000);
@@ -257,7 +257,7 @@ test("Older copy: no deposit is acknowledged that lies on one alone", async () =
   const play = async () => {
     const [leader, copied] = await group.start();
     const copy = await group.copy(copied);
-    const registered = await callDoor(world, leader.id, (depot) => depot.registerClient("c"));
+    const registered = await callDoor(world, leader.id, (service) => service.registerClient("c"));
     assert.ok(registered.type === "done");
     const grant = grantTo(registered.value.client);
     await group.change(leader);
@@ -272,12 +272,12 @@ test("Older copy: no deposit is acknowledged that lies on one alone", async () =
           body: only(bytes),
           declaredBytes: bytes.length,
           declaredSha256: undefined,
-          terms: { replicas: 1 },
+          metadata: { replicas: 1 },
           preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
-          bodyAwaited: false,
-          wantBody: () => undefined,
+          expectsContinue: false,
+          requestBody: () => undefined,
         };
-        const answer = await callDoor(world, leader.id, (depot) => depot.deposit(request));
+        const answer = await callDoor(world, leader.id, (service) => service.deposit(request));
         if (answer.type === "done") placed.push(...answer.value.record.holders.map(({ node }) => node));
       }
     };

@@ -24,7 +24,12 @@ const catchesUpWithinMs = 1000;
 
 /** Not where a node may have the only good copy of anything, nor where it takes minutes to outrun the log or to send a catalog. */
 export function mayOutgrowCatalog({ isHarmed, plan: { tuning, network } }: World): boolean {
-  return !isHarmed && tuning.heldBytes < minFreeBytes && tuning.heldPerCatalog === 0 && network.roundTripMs === 0;
+  return (
+    !isHarmed &&
+    tuning.activePeerBytes < minFreeBytes &&
+    tuning.activePeerCatalogRatio === 0 &&
+    network.roundTripMs === 0
+  );
 }
 
 /**
@@ -43,7 +48,7 @@ export async function outgrowCatalog(
   const client = new SimulatedClient(world, random, credentials);
   for (let at = 0; at < files; at += 1) {
     const name = `${at}`.padEnd(nameLength, "-");
-    const file = { name, door: node.id, bytes: Buffer.from(`${at}`), terms: { replicas: 1 } };
+    const file = { name, door: node.id, bytes: Buffer.from(`${at}`), metadata: { replicas: 1 } };
     await insist(world, "a file with a long name is deposited", () => client.deposit(file));
   }
   await orderUntilSynced(world, members);

@@ -29,7 +29,7 @@ export async function outgrowDisk(
   if (door === undefined || isHarmed || plan.segments.limitBytes > largeBytes) return undefined;
   const client = new SimulatedClient(world, random, credentials);
   const deposit = async (name: string, at: NodeId, replicas: number) => {
-    const file = { name, door: at, bytes: largeBytesOf(name), terms: { replicas } };
+    const file = { name, door: at, bytes: largeBytesOf(name), metadata: { replicas } };
     await insist(world, `${name} is deposited`, () => client.deposit(file));
   };
   for (let at = 0; at < crowd; at++) await deposit(`crowd-${at}`, door, 1);

@@ -1,4 +1,4 @@
-import type { KeepingPace, RaftSettings } from "../../node/base/settings.ts";
+import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segment-tuning.ts";
 import { type FaultName, faultNames } from "./faults/fault.ts";
@@ -44,7 +44,7 @@ export interface Plan {
   /** A client waits about this long between two operations. */
   readonly thinkMs: number;
   /** Far shorter than the patience of doors, so that copies are collected while commands that name them are still on their way. */
-  readonly keeping: KeepingPace;
+  readonly keeping: GcSettings;
   readonly scrubIntervalHours: number;
   readonly recentBytes: number;
 }
@@ -136,12 +136,12 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
       syncEveryEntries: random.pick([4, 16, 64, 256]),
       keepEntries: random.pick([0, 4, 16, 128]),
       // With a longer log no node would ever need a snapshot.
-      heldBytes: retention.pick([0, 500, 1 << 30]),
-      heldPerCatalog: retention.pick([0, 0, 4]),
-      keptPerCatalog: retention.pick([0, 0, 0.25]),
+      activePeerBytes: retention.pick([0, 500, 1 << 30]),
+      activePeerCatalogRatio: retention.pick([0, 0, 4]),
+      awayPeerCatalogRatio: retention.pick([0, 0, 0.25]),
       checkpointEntries: random.pick([8, 16, 64]),
       commandWindowEntries: bounds.pick([32, 128, 65_536]),
-      fullRoundBytes: new SeededChance(seed, "rounds").pick([0, 0, 1 << 20]),
+      maxProposalBatchBytes: new SeededChance(seed, "rounds").pick([0, 0, 1 << 20]),
       snapshots: { chunkBytes: bounds.pick([256, 256, 1 << 20]), pageRows: bounds.pick([1, 1, 256]) },
       core: {
         maxAppendBytes: random.pick([512, 4096, 1 << 20]),
@@ -154,11 +154,11 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
     segments: {
       limitBytes: segments.pick([-1, 100, 2000, 1 << 18]),
       segmentBytes: segments.pick([4096, 1 << 15, 1 << 20]),
-      aheadBytes: segments.pick([0, 1024, 1 << 15]),
-      roundBytes: segments.pick([4096, 1 << 20]),
-      roundBlobs: segments.pick([1, 4, 512]),
-      rewriteBytes: segments.pick([1, 1000, 1 << 20]),
-      rewriteRoomBytes: 0,
+      preallocateBytes: segments.pick([0, 1024, 1 << 15]),
+      batchBytes: segments.pick([4096, 1 << 20]),
+      batchBlobs: segments.pick([1, 4, 512]),
+      compactionBatchBytes: segments.pick([1, 1000, 1 << 20]),
+      compactionReserveBytes: 0,
     },
     network: {
       typicalDelayMs: random.pick([0.2, 0.5, 1, 3]),

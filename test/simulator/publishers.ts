@@ -2,7 +2,7 @@ import { hasCode } from "../../node/base/errors.ts";
 import type { ClientId, NodeId, Version } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { PublicName } from "../../node/catalog/publications.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { checkHistoryOf, type Invocation } from "../linearizability/checker.ts";
 import { publishedBucket as folder, publicNames } from "./checkers/public-names.ts";
 import { type Answer, bytesOf, callDoor, isRefusedUntilUpgraded } from "./client.ts";
@@ -68,7 +68,7 @@ export class Publishers {
     const versions: Version[] = [];
     const bring = async (isPublic: boolean) => {
       const bytes = bytesOf(`${label}-${plan.seed}-${timeline.nowMs}`);
-      const file = { name, bytes, terms: { attributes: { isPublic } } };
+      const file = { name, bytes, metadata: { attributes: { isPublic } } };
       await this.#perform(label, { type: "mark", client: label, isPublic }, async () => {
         const answer = await client.deposit(file);
         if (answer.type === "done") versions.push(answer.value.record.version);
@@ -76,7 +76,7 @@ export class Publishers {
       });
     };
     for (; versions.length === 0 && !isOver(); await timeline.pause(lookEveryMs)) await bring(false);
-    void client.ask((depot, grant) => depot.rules.set(grant, "", { keepFormerMs }));
+    void client.ask((service, grant) => service.rules.set(grant, "", { keepFormerMs }));
     for (; !isOver(); await timeline.pause(random.between(100, 1000))) {
       const lot = random.next();
       const isPublic = random.happens(0.5);
@@ -87,7 +87,7 @@ export class Publishers {
       else {
         const version = random.pick(versions);
         await this.#perform(label, { type: "revert", client: label }, () =>
-          client.ask((depot, grant) => depot.versions.revert({ grant, name, version })),
+          client.ask((service, grant) => service.versions.revert({ grant, name, version })),
         );
       }
       // Another door may be behind.
@@ -101,35 +101,35 @@ export class Publishers {
     const reads = { all: { reads: ["*"], readsMarked: null }, marked: { reads: null, readsMarked: true } } as const;
     const change = { name: publicName, ...reads[opens] };
     await this.#perform(label, { type: "publish", client: label, name: publicName, opens }, () =>
-      client.ask((depot, grant) => depot.publications.set(grant, folder, change)),
+      client.ask((service, grant) => service.publications.set(grant, folder, change)),
     );
   }
 
   async #withdraw(label: string, client: SimulatedClient): Promise<void> {
     await this.#perform(label, { type: "withdraw", client: label }, () =>
-      client.ask((depot, grant) => depot.publications.set(grant, folder, { name: null })),
+      client.ask((service, grant) => service.publications.set(grant, folder, { name: null })),
     );
   }
 
   async #mark(label: string, client: SimulatedClient, isPublic: boolean): Promise<void> {
-    const change = { name, terms: { attributes: { isPublic } }, preconditions: noPreconditions };
+    const change = { name, metadata: { attributes: { isPublic } }, preconditions: noPreconditions };
     await this.#perform(label, { type: "mark", client: label, isPublic }, () =>
-      client.ask((depot, grant) => depot.edit({ grant, ...change })),
+      client.ask((service, grant) => service.edit({ grant, ...change })),
     );
   }
 
   #look(door: NodeId, publicName: PublicName): Promise<PublicResult | undefined> {
-    const ask = () => callDoor(this.#world, door, (depot) => this.#seenBy(depot, publicName));
+    const ask = () => callDoor(this.#world, door, (service) => this.#seenBy(service, publicName));
     return this.#perform("visitor", { type: "look", name: publicName }, ask, (seen) => seen);
   }
 
   /** As the S3 port asks for those who sign nothing. */
-  async #seenBy(depot: Depot, publicName: PublicName): Promise<PublicResult> {
-    const grant = await depot.publications.everyone(publicName);
+  async #seenBy(service: Service, publicName: PublicName): Promise<PublicResult> {
+    const grant = await service.publications.anonymousGrant(publicName);
     if (grant === undefined) return "nothing";
     const owner = this.#labels.get(grant.clientId) ?? "another client";
     try {
-      await depot.retrieve(grant, name);
+      await service.retrieve(grant, name);
       return `shown by ${owner}`;
     } catch (error) {
       if (!hasCode(error, "file-not-found")) throw error;

@@ -28,7 +28,7 @@ export async function renameAgain(
   while (!isOver()) {
     await world.timeline.pause(random.skewed(500));
     const inFolder = { prefix: folder, delimiter: undefined, after: undefined, limit: 10 };
-    const seen = await client.ask((depot, grant) => depot.list({ grant, ...inFolder }));
+    const seen = await client.ask((service, grant) => service.list({ grant, ...inFolder }));
     if (seen.type !== "done") continue;
     const { records } = seen.value;
     const [file, ...others] = records;
@@ -40,8 +40,8 @@ export async function renameAgain(
     );
     if (file === undefined) return;
     const newName = random.pick(places);
-    const change = { name: file.name, newName, terms: {}, preconditions: noPreconditions };
-    const renamed = await client.ask((depot, grant) => depot.edit({ grant, ...change }));
+    const change = { name: file.name, newName, metadata: {}, preconditions: noPreconditions };
+    const renamed = await client.ask((service, grant) => service.edit({ grant, ...change }));
     if (renamed.type === "done" && newName !== file.name) world.coverage.count("files renamed");
   }
 }

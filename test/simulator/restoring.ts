@@ -42,7 +42,7 @@ export async function takeBackup(world: World, isOver: () => boolean): Promise<B
  */
 export async function restoreGroup(world: World, backup: Backup): Promise<readonly FileRecord[]> {
   const random = new SeededChance(world.plan.seed, "restore");
-  const chance = chanceOf(random);
+  const roll = chanceOf(random);
   const files: FileRecord[] = [];
   const header = await readBackup(only(backup), async (rows) => {
     for (const row of rows) if (isFileKey(row.key)) files.push(fileOfRow(row));
@@ -60,8 +60,8 @@ export async function restoreGroup(world: World, backup: Backup): Promise<readon
       nodeId: id,
       disk: disk.boot(),
       logger: silentLogger,
-      appliedOf: (catalog) => readMeta(catalog).applied,
-      incarnation: newIncarnation(chance),
+      readApplied: (catalog) => readMeta(catalog).applied,
+      incarnation: newIncarnation(roll),
       restored: backupId(header),
       replace: true,
       fill: async (write) => void (await readBackup(only(backup), (rows) => write(rows))),

@@ -168,7 +168,7 @@ async function findNothing(world: World, members: readonly NodeId[], names: read
   const random = new SeededChance(world.plan.seed, "stranger");
   const stranger = new Workload(world, await register(world, random));
   for (const id of members) {
-    const answer = await callDoor(world, id, (depot) => stranger.recordsBy(depot));
+    const answer = await callDoor(world, id, (service) => stranger.recordsBy(service));
     const listed = answer.type === "done" ? answer.value.map(({ name }) => name) : [];
     must("Private", listed.length === 0, () => `${id} lists files of another client: ${listed.join(", ")}`);
     const name = random.pick(names);

@@ -1,4 +1,4 @@
-import type { Chance } from "../../node/base/chance.ts";
+import type { RandomSource } from "../../node/base/chance.ts";
 
 /**
  * Seeded chance. Each purpose has a stream of its own, so that drawing one lot more for one purpose leaves all the others
@@ -58,7 +58,7 @@ export class SeededChance {
 }
 
 /** What a simulated node draws its identifiers and delays from. */
-export function chanceOf(random: SeededChance): Chance {
+export function chanceOf(random: SeededChance): RandomSource {
   const bytes = (count: number) => {
     const drawn = Buffer.allocUnsafe(count);
     for (let at = 0; at < count; at += 1) drawn[at] = random.int(256);

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import type { DepositAnswer, DepositRequest, Depot } from "../../node/depot/types.ts";
+import type { DepositRequest, DepositResult, Service } from "../../node/depot/types.ts";
 import { type Answer, type Credentials, callDoor } from "./client.ts";
 import type { SeededChance } from "./seeded-chance.ts";
 import type { World } from "./world.ts";
@@ -10,7 +10,7 @@ const askAgainMs = 200;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /** What a client sends in one piece; through any door, if left out. */
-interface Sending extends Partial<Pick<DepositRequest, "terms">> {
+interface Sending extends Partial<Pick<DepositRequest, "metadata">> {
   readonly name: string;
   readonly bytes: Uint8Array;
   readonly door?: NodeId;
@@ -35,7 +35,9 @@ export class SimulatedClient {
     isOver: () => boolean,
   ): Promise<SimulatedClient | undefined> {
     for (; !isOver(); await world.timeline.pause(askAgainMs)) {
-      const answer = await callDoor(world, random.pick(world.nodes).id, (depot) => depot.registerClient("simulated"));
+      const answer = await callDoor(world, random.pick(world.nodes).id, (service) =>
+        service.registerClient("simulated"),
+      );
       if (answer.type !== "done") continue;
       const { client, secret } = answer.value;
       return new SimulatedClient(world, random, { clientId: client.clientId, secret });
@@ -44,23 +46,23 @@ export class SimulatedClient {
   }
 
   ask<T>(
-    work: (depot: Depot, grant: Grant) => Promise<T>,
+    work: (service: Service, grant: Grant) => Promise<T>,
     door: NodeId = this.#random.pick(this.#world.nodes).id,
   ): Promise<Answer<T>> {
-    return callDoor(this.#world, door, async (depot) => work(depot, await depot.authenticate(this.credentials)));
+    return callDoor(this.#world, door, async (service) => work(service, await service.authenticate(this.credentials)));
   }
 
-  deposit({ name, bytes, door, terms = {} }: Sending): Promise<Answer<DepositAnswer>> {
+  deposit({ name, bytes, door, metadata = {} }: Sending): Promise<Answer<DepositResult>> {
     const request = {
       name: parseFileName(name),
       declaredBytes: bytes.length,
       declaredSha256: undefined,
-      terms,
+      metadata,
       preconditions: noPreconditions,
-      bodyAwaited: false,
-      wantBody: () => undefined,
+      expectsContinue: false,
+      requestBody: () => undefined,
     };
-    return this.ask((depot, grant) => depot.deposit({ ...request, grant, body: inOnePiece(bytes) }), door);
+    return this.ask((service, grant) => service.deposit({ ...request, grant, body: inOnePiece(bytes) }), door);
   }
 }
 

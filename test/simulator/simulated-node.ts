@@ -7,7 +7,7 @@ import type { MemberRole } from "../../node/catalog/types.ts";
 import type { Config } from "../../node/config.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { decodeRow } from "../../node/storage/blobs/segment-index.ts";
-import { baseKey, decodeAlone, decodeBase, entryKey } from "../../node/storage/entry-codec.ts";
+import { baseKey, decodeBase, decodeUnchained, entryKey } from "../../node/storage/entry-codec.ts";
 import { decodeSlot, slotBytes } from "../../node/storage/hard-state-slot.ts";
 import { isIntact } from "../support/encoded-replica.ts";
 import { blobsIn, holdsWhole, indexKeyOf, isCovered, lastRecordOf, removedIn } from "../support/segment-records.ts";
@@ -138,7 +138,7 @@ export class SimulatedNode {
     trace.note("start", this.id);
     checks.started(this.id);
     const { clock } = process;
-    const chance = chanceOf(this.#random);
+    const random = chanceOf(this.#random);
     process.run(() => {
       runUntilStopped({
         config: this.#config,
@@ -146,7 +146,7 @@ export class SimulatedNode {
         logger: this.#world.loggerOf(this.id),
         environment: {
           clock,
-          chance,
+          random,
           network: networkOf(hosts, process),
           disk: this.disk.boot(),
           newMetrics: createMetrics,
@@ -154,8 +154,8 @@ export class SimulatedNode {
           tuning: plan.tuning,
           // As in real groups, a buffer is small beside a catalog that outgrows its disk.
           storage: { installWriteBufferBytes: 2 << 10 },
-          keeping: plan.keeping,
-          recentBytes: plan.recentBytes,
+          gcSettings: plan.keeping,
+          blobCacheBytes: plan.recentBytes,
           segments: () => plan.segments,
           witness: checks.witnessOf(this.id),
         },
@@ -189,7 +189,7 @@ export class SimulatedNode {
       const base = decodeBase(this.#disk.durableRow(path, baseKey) ?? empty);
       if (base !== undefined && base.index >= index) return "unknown"; // trimmed: it is in the catalog
       const row = this.#disk.durableRow(path, entryKey(index));
-      const stored = row && decodeAlone(row, logIndex(index));
+      const stored = row && decodeUnchained(row, logIndex(index));
       if (stored !== undefined && !("damage" in stored)) return stored.at.term;
     }
     return undefined;

@@ -101,7 +101,7 @@ export class SimulatedProcess {
           cancel();
         };
       },
-      soon: (task) => void timeline.after(0, () => this.run(task)),
+      defer: (task) => void timeline.after(0, () => this.run(task)),
     };
   }
 }

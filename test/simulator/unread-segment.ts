@@ -1,7 +1,7 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { Grant } from "../../node/depot/grant.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { bytesOf, type Credentials } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { SeededChance } from "./seeded-chance.ts";
@@ -22,7 +22,7 @@ export async function hideSegments(world: World, members: readonly NodeId[], cre
   const random = new SeededChance(plan.seed, "unread segment");
   const client = new SimulatedClient(world, random, credentials);
   const value = `hidden-${plan.seed}`;
-  const file = { name, door: random.pick(members), bytes: bytesOf(value), terms: { replicas: 1 } };
+  const file = { name, door: random.pick(members), bytes: bytesOf(value), metadata: { replicas: 1 } };
   const { record } = await insist(world, `${name} is deposited`, () => client.deposit(file));
   const holders = record.holders.map(({ node }) => world.node(node));
   for (const holder of holders) {
@@ -33,6 +33,6 @@ export async function hideSegments(world: World, members: readonly NodeId[], cre
   await timeline.pause(startsWithinMs);
   for (const holder of holders) holder.disk.relent();
   world.coverage.count("segments hidden at a start");
-  const find = (depot: Depot, grant: Grant) => depot.retrieve(grant, name);
+  const find = (service: Service, grant: Grant) => service.retrieve(grant, name);
   await mustBeKept(world, client, { check: "LastCopy", what: "a file in a hidden segment", value, find });
 }

@@ -1,6 +1,6 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { everyRow, migrationKey } from "../../node/catalog/keys.ts";
+import { allRowsRange, migrationKey } from "../../node/catalog/keys.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
 import { readMeta } from "../../node/catalog/meta.ts";
 import { readLevel } from "../../node/catalog/tables.ts";
@@ -43,11 +43,11 @@ async function leaveFirstFormat({ coverage }: World, { id, disk }: SimulatedNode
       nodeId: id,
       disk: disk.boot(),
       logger: silentLogger,
-      appliedOf: (catalog) => readMeta(catalog).applied,
+      readApplied: (catalog) => readMeta(catalog).applied,
     });
     const stores = directory.identity?.clusterId === undefined ? undefined : await directory.open();
     if (stores?.catalog === undefined) return;
-    const rows = await stores.catalog.range({ ...everyRow, limit: Number.MAX_SAFE_INTEGER });
+    const rows = await stores.catalog.range({ ...allRowsRange, limit: Number.MAX_SAFE_INTEGER });
     const installer = await stores.installCatalog();
     await installer.write(rowsOfFirstFormat(rows));
     await installer.complete();

@@ -37,8 +37,8 @@ export async function uploadInParts(
       preconditions: noPreconditions,
       metadata: "",
     };
-    const begun = await callDoor(world, random.pick(world.nodes).id, (depot) =>
-      depot.uploads.create(grantTo({ clientId }), facts),
+    const begun = await callDoor(world, random.pick(world.nodes).id, (service) =>
+      service.uploads.create(grantTo({ clientId }), facts),
     );
     if (begun.type === "done") {
       const calledAt = world.timeline.nowMs;
@@ -86,11 +86,11 @@ async function sendParts(
   while (!isOver() && !isGone && acknowledged < whole.length) {
     await world.timeline.pause(random.between(50, longestRestMs));
     if (node === undefined || world.node(node).isLost || world.node(node).wasRemoved) break;
-    if (!knows(await callDoor(world, node, (depot) => depot.uploads.look(grant, key.uploadId)))) continue;
+    if (!knows(await callDoor(world, node, (service) => service.uploads.status(grant, key.uploadId)))) continue;
     const offset = acknowledged;
     const bytes = whole.subarray(offset, offset + whole.length / partsPerFile);
     const part = { offset, checksum: undefined, bytes: inOnePiece(bytes) };
-    const sent = await callDoor(world, node, (depot) => depot.uploads.append(grant, key.uploadId, part));
+    const sent = await callDoor(world, node, (service) => service.uploads.append(grant, key.uploadId, part));
     if (knows(sent) && sent.type === "done" && sent.value.end !== undefined) break;
   }
   return isDeposited;

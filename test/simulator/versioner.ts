@@ -5,7 +5,7 @@ import { type FileName, parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import { markerIdOf, parseVersionId, versionIdOf } from "../../node/depot/history/version-id.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
@@ -64,7 +64,7 @@ export class Versioner {
     if (clientId === undefined || door === undefined || this.#listed.size === 0) return;
     const tighten = async () =>
       (await this.#rule(held, { keepFormerMs: 1 })) &&
-      (await callDoor(world, door, (depot) => depot.editClient(clientId, { quotaBytes: 1 }))).type === "done";
+      (await callDoor(world, door, (service) => service.editClient(clientId, { quotaBytes: 1 }))).type === "done";
     await until(world, "a rule and a quota are set", quietLimitMs, tighten);
     await world.timeline.pause(roundsMs);
     for (const name of this.#listed.keys())
@@ -74,11 +74,11 @@ export class Versioner {
 
   async #write(client: SimulatedClient, name: FileName): Promise<void> {
     const isHeld = name.startsWith(held);
-    const terms = isHeld ? { attributes: { isHeld } } : {};
+    const metadata = isHeld ? { attributes: { isHeld } } : {};
     const versions = isHeld ? 1 : 2;
     for (let at = 0; at < versions; at++)
-      if ((await client.deposit({ name, bytes: bytesOf(`${name}-${at}`), terms })).type !== "done") return;
-    const removed = await client.ask((depot, grant) => depot.remove(name, { grant, ...noPreconditions }));
+      if ((await client.deposit({ name, bytes: bytesOf(`${name}-${at}`), metadata })).type !== "done") return;
+    const removed = await client.ask((service, grant) => service.remove(name, { grant, ...noPreconditions }));
     let lines = removed.type === "done" ? await this.#list(name) : undefined;
     if (lines === undefined) return;
     const kinds = lines.map(({ isMarker }) => (isMarker ? "marker" : "version")).join();
@@ -95,14 +95,16 @@ export class Versioner {
   async #undelete(name: FileName, [marker, ...versions]: readonly Line[]): Promise<readonly Line[] | undefined> {
     const id = marker && parseVersionId(marker.id);
     if (id === undefined) return undefined;
-    const refusals = await this.#ask((depot, grant) => depot.versions.s3.remove({ grant, removals: [{ name, id }] }));
+    const refusals = await this.#ask((service, grant) =>
+      service.versions.s3.remove({ grant, removals: [{ name, id }] }),
+    );
     const lines = refusals?.size === 0 ? await this.#list(name) : undefined;
     if (lines === undefined) return undefined;
     // Level 3 gives the version another time.
     const facts = (some: readonly Line[]) =>
       this.#world.plan.upgradesAfter === undefined ? some : some.map((line) => line.id);
     this.#mustBeSame(name, facts(lines), facts(versions));
-    const record = await this.#ask(async (depot, grant) => (await depot.list({ grant, ...all(name) })).records);
+    const record = await this.#ask(async (service, grant) => (await service.list({ grant, ...all(name) })).records);
     const isBack =
       record === undefined || record.some((each) => each.name === name && versionIdOf(each) === versions[0]?.id);
     must("HistoryStays", isBack, () => `${name} is not back after its delete marker was deleted`);
@@ -123,8 +125,8 @@ export class Versioner {
   }
 
   async #list(name: FileName): Promise<readonly Line[] | undefined> {
-    const page = await this.#ask((depot, grant) => depot.versions.s3.list({ grant, ...all(name) }));
-    return page?.lines.flatMap((line) => {
+    const page = await this.#ask((service, grant) => service.versions.s3.list({ grant, ...all(name) }));
+    return page?.items.flatMap((line) => {
       if (line.type !== "entry" || line.entry.name !== name) return [];
       const { entry } = line;
       return entry.type === "marker"
@@ -134,11 +136,11 @@ export class Versioner {
   }
 
   async #rule(folder: string, change: RulesChange): Promise<boolean> {
-    return (await this.#ask((depot, grant) => depot.rules.set(grant, folder, change))) !== undefined;
+    return (await this.#ask((service, grant) => service.rules.set(grant, folder, change))) !== undefined;
   }
 
   /** Undefined: there was no answer, or a refusal. */
-  async #ask<T>(work: (depot: Depot, grant: Grant) => Promise<T>): Promise<T | undefined> {
+  async #ask<T>(work: (service: Service, grant: Grant) => Promise<T>): Promise<T | undefined> {
     const answer = await this.#client?.ask(work);
     return answer?.type === "done" ? answer.value : undefined;
   }

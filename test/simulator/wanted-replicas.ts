@@ -17,10 +17,10 @@ export async function hasWantedReplicas(
   workload: Workload,
 ): Promise<boolean> {
   await cancelDrains(world, door);
-  const answer = await callDoor(world, door, async (depot) => {
-    const { nodes } = await depot.clusterStatus();
-    const records = await workload.recordsBy(depot);
-    const files = records.map((record) => ({ record, said: depot.standing(record).state }));
+  const answer = await callDoor(world, door, async (service) => {
+    const { nodes } = await service.clusterStatus();
+    const records = await workload.recordsBy(service);
+    const files = records.map((record) => ({ record, said: service.health(record).state }));
     return { members: nodes.map(({ member }) => member), files };
   });
   if (answer.type !== "done") return false;

@@ -4,8 +4,8 @@ import { type DepositoError, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { FileRecord, Preconditions } from "../../node/catalog/types.ts";
-import { type RepeatedRequest, RequestCommands } from "../../node/depot/request-commands.ts";
-import type { DepositRequest, Depot } from "../../node/depot/types.ts";
+import { RequestIdempotency, type RequestIdentity } from "../../node/depot/request-commands.ts";
+import type { DepositRequest, Service } from "../../node/depot/types.ts";
 import { checkHistory, type Invocation } from "../linearizability/checker.ts";
 import type { FileOperation, FileResult } from "../linearizability/file-model.ts";
 import { findStaleSighting, type Sighting } from "../linearizability/monotonic-reads.ts";
@@ -32,7 +32,7 @@ type Meaning =
 /** A client in the process of a door. */
 interface Visit {
   readonly node: NodeId;
-  readonly depot: Depot;
+  readonly service: Service;
   readonly clock: Clock;
   readonly random: SeededChance;
   /** Where the client sends the request again until it has an answer. */
@@ -87,11 +87,11 @@ export class Workload {
   }
 
   /** All files, as a door shows them. */
-  async recordsBy(depot: Depot): Promise<readonly FileRecord[]> {
+  async recordsBy(service: Service): Promise<readonly FileRecord[]> {
     const { clientId, secret } = this.#credentials;
-    const grant = await depot.authenticate({ clientId, secret });
+    const grant = await service.authenticate({ clientId, secret });
     const all = { prefix: "", delimiter: undefined, after: undefined, limit: 1000 };
-    return (await depot.list({ grant, ...all })).records;
+    return (await service.list({ grant, ...all })).records;
   }
 
   get names(): readonly string[] {
@@ -147,8 +147,8 @@ export class Workload {
     // The same request each time.
     const drawn = () => (key === undefined ? random : new SeededChance(this.#world.plan.seed, key));
     const ask = (door: NodeId) =>
-      callDoor(this.#world, door, (depot, clock) =>
-        this.#act(Object.assign(visit, { node: door, depot, clock, random: drawn() }), name, operation),
+      callDoor(this.#world, door, (service, clock) =>
+        this.#act(Object.assign(visit, { node: door, service, clock, random: drawn() }), name, operation),
       );
     let meaning = this.#meaningOf(await ask(node), operation, node);
     for (let again = 0; again < 4 && meaning.type === "unknown" && key !== undefined; again++) {
@@ -245,7 +245,7 @@ export class Workload {
   }
 
   /** Clients that come here at about the same time all try to create the same name, through any door. */
-  async #contest(process: string, number: number, random: SeededChance): Promise<void> {
+  async #contest(process: string, number, random: SeededChance): Promise<void> {
     this.#contests = Math.max(this.#contests, number);
     const door = random.pick(this.#world.nodes).id;
     const value = `${process}-contest`;
@@ -272,16 +272,16 @@ export class Workload {
     const replicas = this.#drawReplicas(random);
     const isEdit = random.happens(0.8);
     const calledAt = this.#world.timeline.nowMs;
-    const answer = await callDoor(this.#world, node, async (depot) => {
+    const answer = await callDoor(this.#world, node, async (service) => {
       if (!isEdit) {
-        const grant = await depot.authenticate({ clientId, secret });
-        return (await depot.list({ grant, prefix: "", delimiter: undefined, after: undefined, limit: 100 })).records;
+        const grant = await service.authenticate({ clientId, secret });
+        return (await service.list({ grant, prefix: "", delimiter: undefined, after: undefined, limit: 100 })).records;
       }
-      const record = await depot.edit({
+      const record = await service.edit({
         name: parseFileName(name),
-        terms: { replicas },
+        metadata: { replicas },
         preconditions: noPreconditions,
-        ...(await this.#asked({ depot, key: undefined }, name, "edit")),
+        ...(await this.#asked({ service, key: undefined }, name, "edit")),
       });
       return [record];
     });
@@ -303,11 +303,15 @@ export class Workload {
   }
 
   /** As a door does it for each change: begun by what its node has applied, and decided by the log. */
-  async #asked({ depot, key }: Pick<Visit, "depot" | "key">, name: string, verb: RepeatedRequest["verb"]) {
-    const { grant, confirm } = await depot.authenticateAhead(this.#credentials);
-    const commands =
-      key === undefined ? undefined : new RequestCommands({ grant, name: parseFileName(name), verb, key });
-    return { confirm, grant, commands };
+  async #asked(
+    { service, key }: Pick<Visit, "service" | "key">,
+    name: string,
+    operation: RequestIdentity["operation"],
+  ) {
+    const { grant, confirm } = await service.authenticateOptimistically(this.#credentials);
+    const idempotency =
+      key === undefined ? undefined : new RequestIdempotency({ grant, name: parseFileName(name), operation, key });
+    return { confirm, grant, idempotency };
   }
 
   #drawReplicas(random: SeededChance): number {
@@ -317,7 +321,7 @@ export class Workload {
 
   async #act(at: Visit, name: string, operation: FileOperation): Promise<FileResult> {
     const fileName = parseFileName(name);
-    const { depot } = at;
+    const { service } = at;
     switch (operation.type) {
       case "deposit":
         return this.#deposit(at, name, operation.value, noPreconditions);
@@ -329,7 +333,7 @@ export class Workload {
         return this.#deposit(at, name, operation.value, { ...noPreconditions, ifMatch });
       }
       case "delete":
-        await depot.remove(fileName, { ...noPreconditions, ...(await this.#asked(at, name, "remove")) });
+        await service.remove(fileName, { ...noPreconditions, ...(await this.#asked(at, name, "remove")) });
         return { type: "deleted" };
       case "retrieve":
         return { type: "found", value: await this.#retrieve(at, name) };
@@ -337,7 +341,7 @@ export class Workload {
   }
 
   async #deposit(visit: Visit, name: string, value: string, preconditions: Preconditions): Promise<FileResult> {
-    const { depot, clock, random, calledAt } = visit;
+    const { service, clock, random, calledAt } = visit;
     const { coverage } = this.#world;
     const bytes = bytesOf(value);
     const sha256 = hash("sha256", bytes);
@@ -348,12 +352,12 @@ export class Workload {
       body: pieces(bytes, clock, random),
       declaredBytes: random.happens(0.7) ? bytes.length : undefined,
       declaredSha256: random.happens(0.5) ? (sha256 as DepositRequest["declaredSha256"]) : undefined,
-      terms: { replicas: random.happens(0.7) ? this.#drawReplicas(random) : undefined },
+      metadata: { replicas: random.happens(0.7) ? this.#drawReplicas(random) : undefined },
       preconditions,
-      bodyAwaited: random.happens(0.2),
-      wantBody: () => undefined,
+      expectsContinue: random.happens(0.2),
+      requestBody: () => undefined,
     };
-    const { outcome, record } = await depot.deposit(request);
+    const { outcome, record } = await service.deposit(request);
     visit.shown = record.version;
     coverage.count("deposits acknowledged");
     if (bytes.length > 65_536) coverage.count("bytes streamed");
@@ -367,8 +371,8 @@ export class Workload {
 
   /** The value that stands there, told by the digest; every byte that came is held against it. */
   async #retrieve(visit: Visit, name: string): Promise<string> {
-    const { node, depot, random } = visit;
-    const { record, read } = await depot.retrieve(await depot.authenticate(this.#credentials), parseFileName(name));
+    const { node, service, random } = visit;
+    const { record, read } = await service.retrieve(await service.authenticate(this.#credentials), parseFileName(name));
     visit.shown = record.version;
     const value = this.#values.get(record.blob.sha256);
     if (value === undefined) throw new Violation("Oracle", `${name} has bytes that were not deposited`);

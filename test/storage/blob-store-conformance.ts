@@ -75,19 +75,19 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
       const [streamed, stored] = [blobOf(size), blobOf(size)];
       await stream(store(), streamed);
       await store().store([stored]);
-      for (const { facts, bytes } of [streamed, stored])
-        assert.ok((await readBack(store(), facts.blobId)).equals(bytes), `${size} bytes`);
+      for (const { info, bytes } of [streamed, stored])
+        assert.ok((await readBack(store(), info.blobId)).equals(bytes), `${size} bytes`);
     });
 
   test("any cutting into chunks gives the same blob", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(90_000), { maxLength: 8 }), async (sizes) => {
         const blob = blobOf(sizes.reduce((sum, size) => sum + size, 0));
-        const writer = await store().stage(blob.facts.blobId, undefined);
+        const writer = await store().stage(blob.info.blobId, undefined);
         let at = 0;
         for (const size of sizes) await writer.write(blob.bytes.subarray(at, (at += size)));
-        await writer.commit(blob.facts);
-        assert.ok((await readBack(store(), blob.facts.blobId)).equals(blob.bytes));
+        await writer.commit(blob.info);
+        assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes));
       }),
       { numRuns: 25 },
     );
@@ -95,11 +95,11 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
 
   test("nothing is visible before commit", async () => {
     const blob = blobOf(200_000);
-    const writer = await store().stage(blob.facts.blobId, undefined);
+    const writer = await store().stage(blob.info.blobId, undefined);
     await writer.write(blob.bytes);
-    await rejectsWith("blob-not-found", store().open(blob.facts.blobId));
-    await writer.commit(blob.facts);
-    assert.ok((await readBack(store(), blob.facts.blobId)).equals(blob.bytes));
+    await rejectsWith("blob-not-found", store().open(blob.info.blobId));
+    await writer.commit(blob.info);
+    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes));
   });
 
   test("a wrong digest or size at commit keeps nothing", async () => {
@@ -108,42 +108,42 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
       ["size-mismatch", { sizeBytes: 3 }],
     ] as const) {
       const blob = blobOf(100_000);
-      const writer = await store().stage(blob.facts.blobId, 100_000);
+      const writer = await store().stage(blob.info.blobId, 100_000);
       await writer.write(blob.bytes);
-      await rejectsWith(code, writer.commit({ ...blob.facts, ...wrong }));
-      await rejectsWith("blob-not-found", store().open(blob.facts.blobId));
+      await rejectsWith(code, writer.commit({ ...blob.info, ...wrong }));
+      await rejectsWith("blob-not-found", store().open(blob.info.blobId));
       assert.equal(await harness().stagesOnDisk(), 0);
     }
   });
 
   test("a blob that comes with a checksum is kept if its bytes have it, and else not", async () => {
-    const { facts, bytes } = blobOf(600_000);
-    const table = new BlockTable(facts.blobId);
+    const { info, bytes } = blobOf(600_000);
+    const table = new BlockTable(info.blobId);
     table.add(bytes);
     const { tableCrc } = table.finish();
     const commit = async (expectedBytes: number | undefined, sent: Buffer, checksum?: number) => {
-      const writer = await store().stage(facts.blobId, expectedBytes, true);
+      const writer = await store().stage(info.blobId, expectedBytes, true);
       await writer.write(sent);
-      return await writer.commit(facts, checksum);
+      return await writer.commit(info, checksum);
     };
     const flipped = Buffer.from(bytes);
     flipped.writeUInt8(flipped.readUInt8(300_000) ^ 1, 300_000);
     for (const expectedBytes of [undefined, bytes.length]) {
       await rejectsWith("digest-mismatch", commit(expectedBytes, flipped, tableCrc));
       await rejectsWith("digest-mismatch", commit(expectedBytes, bytes));
-      await rejectsWith("blob-not-found", store().open(facts.blobId));
+      await rejectsWith("blob-not-found", store().open(info.blobId));
       assert.equal(await harness().stagesOnDisk(), 0);
       await commit(expectedBytes, bytes, tableCrc);
-      assert.ok((await readBack(store(), facts.blobId)).equals(bytes));
-      await store().remove([facts.blobId]);
+      assert.ok((await readBack(store(), info.blobId)).equals(bytes));
+      await store().remove([info.blobId]);
     }
   });
 
   test("of blobs that are stored with their checksum, only wrong bytes are refused, and not a wrong checksum", async () => {
     const [right, damaged, mistaken] = [blobOf(70_000), blobOf(70_000), blobOf(70_000)];
-    const withChecksum = ({ facts, bytes }: typeof right) => {
-      const checksum = checksumsOf(facts.blobId, bytes).tableCrc;
-      return { facts, bytes: Buffer.from(bytes), checksum };
+    const withChecksum = ({ info, bytes }: typeof right) => {
+      const checksum = checksumsOf(info.blobId, bytes).tableCrc;
+      return { info, bytes: Buffer.from(bytes), checksum };
     };
     const given = [right, damaged].map(withChecksum);
     given[1]?.bytes.fill(given[1].bytes.readUInt8(69_000) ^ 1, 69_000, 69_001);
@@ -152,41 +152,41 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
       results.map((result) => "failed" in result),
       [false, true, false],
     );
-    await rejectsWith("blob-not-found", store().open(damaged.facts.blobId));
-    for (const { facts, bytes } of [right, mistaken]) assert.ok((await readBack(store(), facts.blobId)).equals(bytes));
+    await rejectsWith("blob-not-found", store().open(damaged.info.blobId));
+    for (const { info, bytes } of [right, mistaken]) assert.ok((await readBack(store(), info.blobId)).equals(bytes));
   });
 
   test("a wrong digest among stored blobs is told of that one only", async () => {
     const [first, wrong, last] = [blobOf(10), blobOf(10), blobOf(10)];
     const results = await store().store([first, { ...wrong, bytes: Buffer.alloc(10) }, last]);
     assert.deepEqual(results[1], { failed: "digest-mismatch" });
-    assert.equal((results[0] as StoredBlob).blobId, first.facts.blobId);
-    assert.ok((await readBack(store(), last.facts.blobId)).equals(last.bytes));
-    await rejectsWith("blob-not-found", store().open(wrong.facts.blobId));
+    assert.equal((results[0] as StoredBlob).blobId, first.info.blobId);
+    assert.ok((await readBack(store(), last.info.blobId)).equals(last.bytes));
+    await rejectsWith("blob-not-found", store().open(wrong.info.blobId));
     assert.equal(await harness().stagesOnDisk(), 0);
   });
 
   test("cancel keeps nothing, may be repeated, and does nothing after commit", async () => {
     const [given, kept] = [blobOf(100_000), blobOf(100_000)];
-    const writer = await store().stage(given.facts.blobId, undefined);
+    const writer = await store().stage(given.info.blobId, undefined);
     const written = writer.write(given.bytes);
     await Promise.all([writer.cancel(), writer.cancel(), written]);
     await writer.cancel();
-    await rejectsWith("upload-aborted", writer.commit(given.facts));
-    await rejectsWith("blob-not-found", store().open(given.facts.blobId));
+    await rejectsWith("upload-aborted", writer.commit(given.info));
+    await rejectsWith("blob-not-found", store().open(given.info.blobId));
 
-    const committed = await store().stage(kept.facts.blobId, undefined);
+    const committed = await store().stage(kept.info.blobId, undefined);
     await committed.write(kept.bytes);
-    await Promise.all([committed.commit(kept.facts), committed.cancel()]);
+    await Promise.all([committed.commit(kept.info), committed.cancel()]);
     await committed.cancel();
-    assert.ok((await readBack(store(), kept.facts.blobId)).equals(kept.bytes));
+    assert.ok((await readBack(store(), kept.info.blobId)).equals(kept.bytes));
     assert.equal(await harness().stagesOnDisk(), 0);
   });
 
   test("a writer takes nothing more once it is being cancelled", async () => {
     for (const expectedBytes of [undefined, 600_000]) {
       const blob = blobOf(600_000);
-      const writer = await store().stage(blob.facts.blobId, expectedBytes);
+      const writer = await store().stage(blob.info.blobId, expectedBytes);
       await writer.write(blob.bytes.subarray(0, 10));
       const cancelled = writer.cancel();
       await rejectsWith("upload-aborted", writer.write(blob.bytes.subarray(10)));
@@ -208,14 +208,14 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     await Promise.all(
       blobs.map(async (blob, at) => {
         await (at % 2 === 0 ? stream(store(), blob, 10_000) : store().store([blob]));
-        const reads = [readBack(store(), blob.facts.blobId), readBack(store(), blob.facts.blobId)];
+        const reads = [readBack(store(), blob.info.blobId), readBack(store(), blob.info.blobId)];
         for (const bytes of await Promise.all(reads)) assert.ok(bytes.equals(blob.bytes));
-        if (at % 3 === 0) await store().remove([blob.facts.blobId]);
+        if (at % 3 === 0) await store().remove([blob.info.blobId]);
       }),
     );
-    for (const [at, { facts }] of blobs.entries())
-      if (at % 3 === 0) await rejectsWith("blob-not-found", store().open(facts.blobId));
-      else assert.equal((await readBack(store(), facts.blobId)).length, facts.sizeBytes);
+    for (const [at, { info }] of blobs.entries())
+      if (at % 3 === 0) await rejectsWith("blob-not-found", store().open(info.blobId));
+      else assert.equal((await readBack(store(), info.blobId)).length, info.sizeBytes);
   });
 
   test("the same blob stored many times at once is one blob", async () => {
@@ -224,7 +224,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     const before = store().usage();
     await Promise.all([store().store([blob, blob]), store().store([blob]), stream(store(), blob)]);
     assert.deepEqual(store().usage(), { files: before.files + 1, bytes: before.bytes + 1000 });
-    assert.ok((await readBack(store(), blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes));
   });
 }
 
@@ -242,9 +242,9 @@ function describeReading(store: () => BlobStore): void {
       fc.nat(20).map((block) => block * blockBytes),
     );
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...blobs), near, near, async ({ facts, bytes }, a, b) => {
+      fc.asyncProperty(fc.constantFrom(...blobs), near, near, async ({ info, bytes }, a, b) => {
         const [start, end] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
-        const part = await readBack(store(), facts.blobId, { start, end });
+        const part = await readBack(store(), info.blobId, { start, end });
         assert.ok(part.equals(bytes.subarray(start, end)), `[${start}, ${end}) of ${bytes.length}`);
       }),
       { numRuns: 150 },
@@ -260,7 +260,7 @@ function describeReading(store: () => BlobStore): void {
       { start: 5, end: 4 },
       { start: 0.5, end: 5 },
     ]) {
-      const reader = await store().open(blob.facts.blobId);
+      const reader = await store().open(blob.info.blobId);
       assert.throws(
         () => reader.read(range),
         (error) => hasCode(error, "range-not-satisfiable"),
@@ -292,8 +292,8 @@ function describeReading(store: () => BlobStore): void {
   test("a reader outlives the removal of its blob", async () => {
     const blob = blobOf(300_000);
     await stream(store(), blob);
-    const reader = await store().open(blob.facts.blobId);
-    await store().remove([blob.facts.blobId]);
+    const reader = await store().open(blob.info.blobId);
+    await store().remove([blob.info.blobId]);
     const chunks: Uint8Array[] = [];
     for await (const chunk of reader.read({ start: 0, end: 300_000 })) chunks.push(chunk);
     assert.ok(Buffer.concat(chunks).equals(blob.bytes));
@@ -306,10 +306,10 @@ function describeDamage(store: () => BlobStore, harness: () => BlobStoreHarness)
       test(`a flipped bit in the ${where} of ${size} bytes is never served`, async () => {
         const blob = blobOf(size);
         await stream(store(), blob);
-        await harness().damage(blob.facts.blobId, where);
+        await harness().damage(blob.info.blobId, where);
         const served: Uint8Array[] = [];
         const read = async () => {
-          const reader = await store().open(blob.facts.blobId);
+          const reader = await store().open(blob.info.blobId);
           for await (const chunk of reader.read({ start: 0, end: size })) served.push(chunk);
         };
         await rejectsWith("blob-damaged", read());
@@ -320,10 +320,10 @@ function describeDamage(store: () => BlobStore, harness: () => BlobStoreHarness)
   test("a damaged blob is whole again once it is stored anew", async () => {
     const blob = blobOf(blockBytes);
     await store().store([blob]);
-    await harness().damage(blob.facts.blobId, "bytes");
-    await rejectsWith("blob-damaged", readBack(store(), blob.facts.blobId));
+    await harness().damage(blob.info.blobId, "bytes");
+    await rejectsWith("blob-damaged", readBack(store(), blob.info.blobId));
     await stream(store(), blob);
-    assert.ok((await readBack(store(), blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes));
   });
 }
 
@@ -333,11 +333,11 @@ function describeNames(store: () => BlobStore, harness: () => BlobStoreHarness):
     await store().store([kept, removed]);
     await harness().counted();
     const before = store().usage();
-    await Promise.all([store().remove([removed.facts.blobId, newBlobId()]), store().remove([removed.facts.blobId])]);
-    await store().remove([removed.facts.blobId]);
+    await Promise.all([store().remove([removed.info.blobId, newBlobId()]), store().remove([removed.info.blobId])]);
+    await store().remove([removed.info.blobId]);
     await store().remove([]);
-    await rejectsWith("blob-not-found", store().open(removed.facts.blobId));
-    assert.ok((await readBack(store(), kept.facts.blobId)).equals(kept.bytes));
+    await rejectsWith("blob-not-found", store().open(removed.info.blobId));
+    assert.ok((await readBack(store(), kept.info.blobId)).equals(kept.bytes));
     assert.deepEqual(store().usage(), { files: before.files - 1, bytes: before.bytes - 20 });
   });
 
@@ -388,10 +388,10 @@ function describeSweeping(store: () => BlobStore, harness: () => BlobStoreHarnes
     const later = await stream(store(), young);
     assert.equal(store().lastStaged, later.staged);
     const before = store().usage();
-    const collected = await store().collect([old.facts.blobId, young.facts.blobId, newBlobId()], staged);
-    assert.deepEqual(collected, { files: 1, bytes: 1000, lowestLeft: later.staged });
+    const collected = await store().collect([old.info.blobId, young.info.blobId, newBlobId()], staged);
+    assert.deepEqual(collected, { files: 1, bytes: 1000, lowestRemaining: later.staged });
     assert.deepEqual(store().usage(), { files: before.files - 1, bytes: before.bytes - 1000 });
-    assert.deepEqual([await isThere(old.facts.blobId), await isThere(young.facts.blobId)], [false, true]);
+    assert.deepEqual([await isThere(old.info.blobId), await isThere(young.info.blobId)], [false, true]);
   });
 
   test("a garbage collection leaves the blob that took the place of the one it was to remove", async () => {
@@ -399,27 +399,27 @@ function describeSweeping(store: () => BlobStore, harness: () => BlobStoreHarnes
     const { staged } = await stream(store(), blob);
     const [replaced, collected] = await Promise.all([
       stream(store(), blob),
-      store().collect([blob.facts.blobId], staged),
+      store().collect([blob.info.blobId], staged),
     ]);
-    assert.ok((await readBack(store(), blob.facts.blobId)).equals(blob.bytes) && replaced.staged > staged);
+    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes) && replaced.staged > staged);
     assert.ok(collected.files <= 1);
-    assert.deepEqual(await store().collect([blob.facts.blobId], staged), {
+    assert.deepEqual(await store().collect([blob.info.blobId], staged), {
       files: 0,
       bytes: 0,
-      lowestLeft: replaced.staged,
+      lowestRemaining: replaced.staged,
     });
   });
 
   test("a file whose header is damaged is collected once the number of the day it was first met is behind the fence", async () => {
     const blob = blobOf(500_000);
     const { staged } = await stream(store(), blob);
-    await harness().damage(blob.facts.blobId, "header");
+    await harness().damage(blob.info.blobId, "header");
     const { staged: met } = await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.facts.blobId], staged)).lowestLeft, met);
+    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, met);
     await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.facts.blobId], staged)).lowestLeft, met, "it is remembered");
-    assert.equal((await store().collect([blob.facts.blobId], met)).files, 1);
-    assert.equal(await isThere(blob.facts.blobId), false);
+    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, met, "it is remembered");
+    assert.equal((await store().collect([blob.info.blobId], met)).files, 1);
+    assert.equal(await isThere(blob.info.blobId), false);
   });
 }
 
@@ -428,7 +428,7 @@ function describeReopening(store: () => BlobStore, harness: () => BlobStoreHarne
     const kept: TestBlob[] = [blobOf(0), blobOf(1000), blobOf(200_000)];
     await store().store(kept);
     const lost = blobOf(200_000);
-    const writer = await store().stage(lost.facts.blobId, undefined);
+    const writer = await store().stage(lost.info.blobId, undefined);
     await writer.write(lost.bytes);
     await harness().counted();
     const usage = store().usage();
@@ -436,20 +436,20 @@ function describeReopening(store: () => BlobStore, harness: () => BlobStoreHarne
     await reopen();
     await harness().counted();
     assert.deepEqual(store().usage(), { files: usage.files + 1, bytes: usage.bytes });
-    for (const { facts, bytes } of kept) assert.ok((await readBack(store(), facts.blobId)).equals(bytes));
-    await rejectsWith("blob-not-found", store().open(lost.facts.blobId));
+    for (const { info, bytes } of kept) assert.ok((await readBack(store(), info.blobId)).equals(bytes));
+    await rejectsWith("blob-not-found", store().open(lost.info.blobId));
     assert.equal(await harness().stagesOnDisk(), 0);
     assert.ok((await stream(store(), blobOf(0))).staged > staged, "staged numbers grow across a restart");
   });
 
   test("a writer whose store was closed keeps nothing", async () => {
     const blob = blobOf(10);
-    const writer = await store().stage(blob.facts.blobId, undefined);
+    const writer = await store().stage(blob.info.blobId, undefined);
     await writer.write(blob.bytes);
     const before = store();
     await reopen();
-    await assert.rejects(writer.commit(blob.facts));
-    await assert.rejects(before.open(blob.facts.blobId));
-    await rejectsWith("blob-not-found", store().open(blob.facts.blobId));
+    await assert.rejects(writer.commit(blob.info));
+    await assert.rejects(before.open(blob.info.blobId));
+    await rejectsWith("blob-not-found", store().open(blob.info.blobId));
   });
 }

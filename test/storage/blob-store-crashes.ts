@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
-import type { BlobFacts } from "../../node/catalog/types.ts";
+import type { BlobInfo } from "../../node/catalog/types.ts";
 import type { BlobStore } from "../../node/storage/types.ts";
 import { blobOf, readBack, rejectsWith, stream, temporaryFolder } from "./blobs/builders.ts";
 
@@ -15,7 +15,7 @@ export interface CrashOptions {
 
 /** What the child tells its parent, each after the store has acknowledged it. */
 interface Ack {
-  readonly facts: BlobFacts;
+  readonly facts: BlobInfo;
   /** `passing`: stored, and perhaps removed by the time the kill strikes. */
   readonly state: "kept" | "passing" | "removed";
 }
@@ -28,11 +28,11 @@ export async function depositUntilKilled(store: BlobStore): Promise<never> {
       const blobs = sizes.map((size) => blobOf(size));
       if (grouped) await store.store(blobs);
       else for (const blob of blobs) await stream(store, blob, 50_000);
-      for (const [at, { facts }] of blobs.entries()) tell({ facts, state: at === 0 ? "passing" : "kept" });
+      for (const [at, { info }] of blobs.entries()) tell({ facts: info, state: at === 0 ? "passing" : "kept" });
       const [first] = blobs;
       if (first === undefined) continue;
-      await store.remove([first.facts.blobId]);
-      tell({ facts: first.facts, state: "removed" });
+      await store.remove([first.info.blobId]);
+      tell({ facts: first.info, state: "removed" });
     }
   };
   return await Promise.race([lane([0, 100, 1000, 65_536, 70_000], true), lane([10, 300_000, 1_500_000], false)]);
@@ -74,7 +74,7 @@ export function describeCrashes({ child, open }: CrashOptions): void {
 async function checkAfterCrash(store: BlobStore, acked: readonly Ack[]): Promise<void> {
   const listed = await store.list(undefined, 1_000_000);
   // What was stored but not told of any more must be whole, too.
-  for (const blob of listed) assert.equal(blobOf(await readBack(store, blob.blobId)).facts.sha256, blob.sha256);
+  for (const blob of listed) assert.equal(blobOf(await readBack(store, blob.blobId)).info.sha256, blob.sha256);
   const ids = new Set(listed.map(({ blobId }) => blobId));
   for (const { facts, state } of acked) {
     if (state === "kept") assert.ok(ids.has(facts.blobId), `blob ${facts.blobId} was acknowledged and is gone`);

@@ -16,7 +16,7 @@ test("catalog damage: with CURRENT emptied there is none, it is never created em
   for (let start = 1; start <= 2; start += 1) {
     await withStores(path, async ({ catalog, log }) => {
       assert.equal(catalog, undefined);
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
     });
   }
 });

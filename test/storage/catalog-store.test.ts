@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newCommandId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
-import { readAnswer } from "../../node/catalog/answers.ts";
+import { readStoredResponse } from "../../node/catalog/answers.ts";
 import { isJournalKey } from "../../node/catalog/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { CatalogReader } from "../../node/catalog/types.ts";
@@ -54,12 +54,12 @@ onEachDisk((newPlace) => {
     const founded = [...model.rows.values()];
     const decided = Array.from({ length: 100 }, () => {
       const [index, commandId] = [model.next, newCommandId()];
-      const { writes } = model.applyEntries([model.entry(remove({ keepsAnswer: true }), commandId)]);
+      const { writes } = model.applyEntries([model.entry(remove({ storesResponse: true }), commandId)]);
       return { index, commandId, writes: writes.filter((write) => isJournalKey(write.key)) };
     });
     const check = (catalog: CatalogReader, { index, commandId }: (typeof decided)[number]) => {
       assert.equal(catalog.commands?.find(commandId, 16)?.index, index);
-      assert.equal(readAnswer(catalog, index, { clientId: ann, name: parseFileName("a") })?.type, "refused");
+      assert.equal(readStoredResponse(catalog, index, { clientId: ann, name: parseFileName("a") })?.type, "refused");
     };
     await withStores(place, async ({ catalog }) => {
       there(catalog).put(founded.filter((row) => isJournalKey(row.key)));
@@ -174,7 +174,7 @@ onEachDisk((newPlace) => {
 
   test("catalog: a condemned one is not opened again; the one installed after it is", async () => {
     const place = await newPlace();
-    await withStores(place, ({ condemnCatalog }) => condemnCatalog());
+    await withStores(place, ({ markCatalogDamaged }) => markCatalogDamaged());
     await withStores(place, async ({ catalog, installCatalog }) => {
       assert.equal(catalog, undefined);
       const installer = await installCatalog();
@@ -200,7 +200,7 @@ onEachDisk((newPlace) => {
       for (let turn = 1; turn <= 20; turn += 1) await there(catalog).write([put("k", String(turn))], { sync: false });
     });
     const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
-    const behind = await disk.openLevel(layout(path).catalog(1), memory);
+    const behind = await disk.openLevelDb(layout(path).catalog(1), memory);
     const [mark] = await behind.first(
       { from: Buffer.of(0xff, 0, 0, 0, 0, 0, 0, 0, 9), before: Buffer.of(0xff, 0xff) },
       1,

@@ -5,19 +5,19 @@ import { crc32 } from "node:zlib";
 import { logIndex, newIncarnation, parseBackupId, parseClusterId, term } from "../../node/base/ids.ts";
 import {
   type ChainedPosition,
-  decodeAlone,
   decodeBase,
   decodeEntry,
+  decodeUnchained,
   encodeBase,
   encodeEntry,
-  freshBase,
+  newLogBase,
 } from "../../node/storage/entry-codec.ts";
-import { decodeSlot, encodeSlot, type StoredState, slotBytes } from "../../node/storage/hard-state-slot.ts";
+import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "../../node/storage/hard-state-slot.ts";
 import { base, entry, node, position } from "./support.ts";
 
 // What has a right checksum can be wrong all the same: written by another program, another version, or by mistake.
 
-const before = freshBase(base);
+const before = newLogBase(base);
 
 function damageOf(value: Uint8Array, after: ChainedPosition = before): string {
   const read = decodeEntry(value, after);
@@ -41,18 +41,18 @@ test("entry: what does not follow the one before, in index, term or chain, is da
   assert.match(damageOf(value, { ...before, term: term(4) }), /goes back to term 3/);
   assert.match(damageOf(value.subarray(0, 48)), /cut to 48 bytes/);
   assert.match(damageOf(Buffer.from(value).fill(0, 60)), /wrong checksum/);
-  assert.ok("damage" in decodeAlone(new Uint8Array(), logIndex(2)));
+  assert.ok("damage" in decodeUnchained(new Uint8Array(), logIndex(2)));
 });
 
 test("entry: a base comes back as it was, and a damaged one not at all", () => {
-  const bytes = Buffer.from(encodeBase(freshBase(position(40, 7))));
-  assert.deepEqual(decodeBase(bytes), freshBase(position(40, 7)));
+  const bytes = Buffer.from(encodeBase(newLogBase(position(40, 7))));
+  assert.deepEqual(decodeBase(bytes), newLogBase(position(40, 7)));
   assert.equal(decodeBase(bytes.subarray(1)), undefined);
   bytes.writeUInt8(bytes.readUInt8(40) ^ 1, 40);
   assert.equal(decodeBase(bytes), undefined);
 });
 
-const state: StoredState = {
+const state: StoredHardState = {
   nodeId: node("n1"),
   incarnation: newIncarnation(),
   clusterId: undefined,
@@ -85,7 +85,7 @@ test("hard-state slot: comes back as it was written", () => {
 
 test("hard-state slot: one that says where its catalog came from fits, whatever else it says", () => {
   const whole = Number.MAX_SAFE_INTEGER;
-  const full: StoredState = {
+  const full: StoredHardState = {
     ...state,
     nodeId: node("n".repeat(32)),
     votedFor: node("m".repeat(32)),

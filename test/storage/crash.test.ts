@@ -71,18 +71,18 @@ onEachDisk((newPlace) => {
     let windows = 0;
     for (let dieAt = 1; ; dieAt += examples(9, 1)) {
       const place = await newPlace();
-      const { acknowledged, underWay, moment } = await runUntil(place, dieAt);
+      const { acknowledged, inFlight, moment } = await runUntil(place, dieAt);
       await withStores(place, async ({ log }) => {
-        const { lostPromises, lastIndex, hardState } = log.recovered;
-        const at = `died at ${moment}, step ${JSON.stringify(underWay)}`;
-        assert.equal(lostPromises, false, at);
+        const { lostAcks, lastIndex, hardState } = log.recovered;
+        const at = `died at ${moment}, step ${JSON.stringify(inFlight)}`;
+        assert.equal(lostAcks, false, at);
         const found = {
           hardState,
           base: log.recovered.base,
           lines: await contentOf(log, log.recovered.base.index + 1, lastIndex),
         };
         // Of a persist that truncates, term and vote come first, and alone they are an earlier, honest state.
-        const allowed = [acknowledged, advanced(acknowledged, underWay), voteOnly(acknowledged, underWay)].map(
+        const allowed = [acknowledged, advanced(acknowledged, inFlight), voteOnly(acknowledged, inFlight)].map(
           (model) => ({
             hardState: model.hardState,
             base: model.base,
@@ -97,7 +97,7 @@ onEachDisk((newPlace) => {
         const next = position(lastIndex + 1, 9);
         await log.persist({ hardState: vote(9), append: [entry(next.index, 9)] });
       });
-      await withStores(place, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+      await withStores(place, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
       if (moment === "the end") break;
       windows = dieAt;
     }
@@ -132,7 +132,7 @@ onEachDisk((newPlace) => {
       await withStores({ path, disk }, async ({ catalog, log }) => {
         const installed = catalog?.get(Buffer.from("k")) !== undefined;
         assert.deepEqual(log.recovered.base, installed ? position(50, 2) : base);
-        assert.equal(log.recovered.lostPromises, false);
+        assert.equal(log.recovered.lostAcks, false);
         if (!died) assert.equal(installed, true);
       });
       if (!died) {
@@ -162,16 +162,16 @@ async function runUntil({ path, disk }: DiskPlace, dieAt: number) {
   const { log, directory } = await use({ path, disk: dying });
   armed = true;
   let acknowledged: Model = { hardState: log.recovered.hardState, base, entries: [] };
-  let underWay: Step = { type: "persist", append: [] };
+  let inFlight: Step = { type: "persist", append: [] };
   try {
-    for (underWay of scenario) {
-      if (underWay.type === "persist") {
-        await log.persist({ hardState: underWay.hardState, append: underWay.append });
+    for (inFlight of scenario) {
+      if (inFlight.type === "persist") {
+        await log.persist({ hardState: inFlight.hardState, append: inFlight.append });
       } else {
-        await log[underWay.type](underWay.to);
+        await log[inFlight.type](inFlight.to);
       }
-      acknowledged = advanced(acknowledged, underWay);
-      underWay = { type: "persist", append: [] };
+      acknowledged = advanced(acknowledged, inFlight);
+      inFlight = { type: "persist", append: [] };
     }
   } catch (error) {
     if (moment === "the end") throw error;
@@ -179,7 +179,7 @@ async function runUntil({ path, disk }: DiskPlace, dieAt: number) {
     armed = false;
     await directory.close();
   }
-  return { acknowledged, underWay, moment };
+  return { acknowledged, inFlight, moment };
 }
 
 test("crash: everything that a killed process acknowledged is there, kill after kill, and its vote", async (t) => {
@@ -201,7 +201,7 @@ test("crash: everything that a killed process acknowledged is there, kill after 
     await once(lines, "close");
     assert.equal(child.signalCode ?? (await once(child, "exit"))[1], "SIGKILL");
     await withStores(path, async ({ log }) => {
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
       assert.ok(log.recovered.hardState.term >= acked.term);
       // The child truncates up to 3 entries in each new term before it appends 5; less than acknowledged is never held.
       assert.ok(log.recovered.lastIndex >= acked.index, `${log.recovered.lastIndex} of ${acked.index}`);

@@ -56,7 +56,7 @@ onEachDisk((newPlace) => {
     const second = await openDirectory(place);
     const { log, catalog, installCatalog } = await opened(second);
     assert.deepEqual(log.recovered.base, { ...log.recovered.base, index: 0, term: 0 });
-    assert.deepEqual([log.recovered.lastIndex, log.recovered.lostPromises, catalog], [0, false, undefined]);
+    assert.deepEqual([log.recovered.lastIndex, log.recovered.lostAcks, catalog], [0, false, undefined]);
     const installer = await installCatalog();
     const position = { index: logIndex(40), term: term(3) };
     await installer.write([appliedRow(position)]);
@@ -68,7 +68,7 @@ onEachDisk((newPlace) => {
     const stores = await opened(third);
     assert.notEqual(stores.catalog, undefined);
     assert.equal(stores.log.recovered.base.index, 40);
-    assert.equal(stores.log.recovered.lostPromises, false);
+    assert.equal(stores.log.recovered.lostAcks, false);
     await third.close();
   });
 
@@ -83,7 +83,7 @@ onEachDisk((newPlace) => {
 
     const second = await openDirectory(place);
     assert.deepEqual(second.identity, { nodeId: "n1", incarnation, clusterId: undefined });
-    await second.found(founding, [appliedRow(base)], base);
+    await second.bootstrap(founding, [appliedRow(base)], base);
     await second.close();
 
     const third = await openDirectory(place);
@@ -105,7 +105,7 @@ onEachDisk((newPlace) => {
       // This write would make the founding count.
       if (operation === "write" && basename(file) === "hard-state") throw systemError("EIO");
     };
-    await assert.rejects(cut.found(founding, [appliedRow(base)], base), { code: "storage-failed" });
+    await assert.rejects(cut.bootstrap(founding, [appliedRow(base)], base), { code: "storage-failed" });
     await cut.close();
     await withStores({ path, disk }, async ({ log }) => assert.deepEqual(log.recovered.base, base));
   });
@@ -147,7 +147,7 @@ onEachDisk((newPlace) => {
       openDirectory({ path, disk, nodeId: "n2" }),
       (error) => hasCode(error, "data-directory-foreign") && /n1.*n2.*correct the dataDir of n2/.test(error.message),
     );
-    await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+    await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
   });
 
   test("data directory: two opens at the same moment give one owner", async () => {
@@ -207,7 +207,7 @@ test("data directory: the lock of a killed process is free at once", async () =>
   await assert.rejects(openDirectory(path), { code: "data-directory-in-use" });
   holder.kill("SIGKILL");
   await once(holder, "exit");
-  await withStores(path, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+  await withStores(path, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
 });
 
 /** A process that opens `path`, says how that went, and stays. */

@@ -38,7 +38,7 @@ test("full disk: after the first failure nothing is accepted, with space free ag
   }
   await stores.directory.close();
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, false);
+    assert.equal(log.recovered.lostAcks, false);
     assert.deepEqual(await contentOf(log, 2, acknowledged.length + 1), acknowledged);
     assert.ok(log.recovered.lastIndex <= acknowledged.length + 2, "at most the one under way besides");
   });
@@ -76,7 +76,7 @@ test("full disk: a start without space fails, and takes neither log nor catalog 
   await assert.rejects(use(path), { code: "storage-failed" });
   await rm(filler);
   await withStores(path, async ({ log, catalog }) => {
-    assert.equal(log.recovered.lostPromises, false);
+    assert.equal(log.recovered.lostAcks, false);
     assert.equal(log.recovered.lastIndex, 99);
     assert.notEqual(catalog, undefined);
   });
@@ -109,7 +109,7 @@ test("full disk: another catalog is not begun where it has no room beside the pr
   const noRoom = { code: "not-enough-space" };
   await withStores({ path, disk }, async ({ installCatalog, log }) => {
     const installer = await installCatalog();
-    disk.room = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
+    disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
     await assert.rejects(installCatalog(), noRoom);
     const rows = Array.from({ length: 9 }, (_, at) => ({ key: Buffer.of(at), value: Buffer.alloc(1 << 20) }));
     await assert.rejects(installer.write(rows), noRoom);
@@ -125,11 +125,11 @@ test("full disk: another catalog leaves the room that LevelDB needs to merge its
     const installer = await installCatalog();
     const write = (at: number) => installer.write([{ key: Buffer.of(at), value: Buffer.alloc((1 << 20) - 1) }]);
     for (let at = 0; at < 6; at += 1) await write(at);
-    disk.room = async () => ({ freeBytes: 6 << 20, totalBytes: 1 << 30 });
+    disk.space = async () => ({ freeBytes: 6 << 20, totalBytes: 1 << 30 });
     await write(6);
-    disk.room = async () => ({ freeBytes: 4 << 20, totalBytes: 1 << 30 });
+    disk.space = async () => ({ freeBytes: 4 << 20, totalBytes: 1 << 30 });
     await assert.rejects(write(7), { code: "not-enough-space", message: /at least 6 MiB .* and 4 MiB are free/ });
-    disk.room = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
+    disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
     await assert.rejects(write(7), /no room or too few inodes/);
   });
 });
@@ -137,13 +137,13 @@ test("full disk: another catalog leaves the room that LevelDB needs to merge its
 test("full disk: a catalog that is given up makes room at the next start, which has the log and all promises", async () => {
   const path = await temporaryDirectory();
   const catalogs = async () => (await readdir(path)).filter((name) => name.startsWith("catalog"));
-  await withStores(path, async ({ log, giveUpCatalog }) => {
+  await withStores(path, async ({ log, discardCatalog }) => {
     await log.persist({ hardState: { term: term(2), votedFor: undefined }, append: [entry(2, 1)] });
-    await giveUpCatalog();
+    await discardCatalog();
   });
   await withStores(path, async ({ log, catalog, installCatalog }) => {
     assert.deepEqual([catalog, await catalogs()], [undefined, []]);
-    assert.deepEqual([log.recovered.lastIndex, log.recovered.lostPromises], [2, false]);
+    assert.deepEqual([log.recovered.lastIndex, log.recovered.lostAcks], [2, false]);
     assert.equal(log.recovered.hardState.term, 2);
     const installer = await installCatalog();
     await installer.write([appliedRow({ index: logIndex(2), term: term(1) })]);
@@ -157,7 +157,7 @@ test("full disk: a catalog that is given up makes room at the next start, which 
 
 test("full disk: room for a newer catalog that cannot be measured now is a disk's refusal, not a bug", async () => {
   const refused = Object.assign(new Error("EACCES"), { code: "EACCES" });
-  const disk = { ...spyDisk(), levelBytes: () => Promise.reject(refused) };
+  const disk = { ...spyDisk(), levelDbBytes: () => Promise.reject(refused) };
   await withStores({ path: await temporaryDirectory(), disk }, ({ installCatalog }) =>
     assert.rejects(installCatalog(), { code: "storage-unreadable" }),
   );

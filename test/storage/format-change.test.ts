@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { hasCode } from "../../node/base/errors.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { everyRow } from "../../node/catalog/keys.ts";
+import { allRowsRange } from "../../node/catalog/keys.ts";
 import { readMeta } from "../../node/catalog/meta.ts";
 import type { Row } from "../../node/catalog/tables.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
-import { inPresentFormat } from "../../node/storage/format-change.ts";
+import { migrateCatalogFormat } from "../../node/storage/format-change.ts";
 import type { DataDirectory } from "../../node/storage/types.ts";
-import { takeOver } from "../../node/take-over.ts";
+import { migrateCatalog } from "../../node/take-over.ts";
 import { count, deposit, founding, n1, n2, n3, nodes, remove, TestCatalog } from "../catalog/fixture.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { isChange, spyDisk } from "./spy-disk.ts";
@@ -21,15 +21,15 @@ catalog.apply(deposit("y", 99, [n1, n2], { name: "short", replicas: count(3) }))
 catalog.apply(remove({ name: "f1" }));
 
 function open({ path, disk }: DiskPlace): Promise<DataDirectory> {
-  const appliedOf = (view: Parameters<typeof readMeta>[0]) => readMeta(view).applied;
-  return openDataDirectory({ path, nodeId: n1, disk, logger: silentLogger, appliedOf });
+  const readApplied = (view: Parameters<typeof readMeta>[0]) => readMeta(view).applied;
+  return openDataDirectory({ path, nodeId: n1, disk, logger: silentLogger, readApplied });
 }
 
 /** A data directory as the first release left it. */
 async function leaveFirstFormat(place: DiskPlace): Promise<void> {
   const directory = await open(place);
   await directory.claim(newIncarnation());
-  await directory.found(founding(nodes(3)), rowsOfFirstFormat([...catalog.rows.values()]), catalog.meta.applied);
+  await directory.bootstrap(founding(nodes(3)), rowsOfFirstFormat([...catalog.rows.values()]), catalog.meta.applied);
   await directory.close();
 }
 
@@ -44,13 +44,13 @@ async function start(
     assert.ok(stores.catalog);
     begins();
     const told: number[] = [];
-    const present = await inPresentFormat({
+    const present = await migrateCatalogFormat({
       catalog: stores.catalog,
       installCatalog: () => stores.installCatalog({ isRewrite: true }),
       logger: silentLogger,
       onProgress: (percent) => told.push(percent),
     });
-    return { rows: await present.range({ ...everyRow, limit: 1000 }), told };
+    return { rows: await present.range({ ...allRowsRange, limit: 1000 }), told };
   } finally {
     ends();
     await directory.close();
@@ -79,7 +79,7 @@ async function dieAt(place: DiskPlace, moment: number): Promise<boolean> {
 
 onEachDisk((newPlace) => {
   test("Format: data of the first release is taken over whole, at whatever moment the process died before", async () => {
-    const expected = catalog.range(everyRow).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
+    const expected = catalog.range(allRowsRange).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
     for (let moment = 1; ; moment += 1) {
       const place = await newPlace();
       await leaveFirstFormat(place);
@@ -104,8 +104,8 @@ onEachDisk((newPlace) => {
     const stores = await directory.open();
     assert.ok(stores.catalog);
     const reason = new Error("this node is stopping");
-    const context = { logger: silentLogger, late: { waitsFor: undefined }, stop: AbortSignal.abort(reason) };
-    await assert.rejects(takeOver(context, stores, stores.catalog), reason);
+    const context = { logger: silentLogger, late: { waitReason: undefined }, stop: AbortSignal.abort(reason) };
+    await assert.rejects(migrateCatalog(context, stores, stores.catalog), reason);
     await directory.close();
     assert.equal((await start(place)).rows.length, catalog.rows.size);
   });
@@ -114,7 +114,7 @@ onEachDisk((newPlace) => {
     const place = await newPlace();
     await leaveFirstFormat(place);
     const disk = spyDisk(place.disk);
-    disk.room = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
+    disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
     const changes = () => disk.done.filter(isChange).length;
     let before = 0;
     const begins = () => void (before = changes());

@@ -45,16 +45,16 @@ onEachDisk((newPlace) => {
       });
       await flipByte(disk, layout(path).hardState, slot * 4096 + 100);
       await withStores({ path, disk }, async ({ log }) => {
-        assert.equal(log.recovered.lostPromises, true);
+        assert.equal(log.recovered.lostAcks, true);
         assert.deepEqual(log.recovered.hardState, vote(7, "n3"));
         assert.equal(log.recovered.lastIndex, last);
         await log.persist({ hardState: undefined, append: entries(last + 1, 9, 7) });
       });
       await withStores({ path, disk }, async ({ log }) => {
-        assert.equal(log.recovered.lostPromises, true, "it outlives a restart, and appends do not heal it");
-        await log.promisesRefilled();
+        assert.equal(log.recovered.lostAcks, true, "it outlives a restart, and appends do not heal it");
+        await log.markAcksRestored();
       });
-      await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+      await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
     });
   }
 
@@ -77,7 +77,7 @@ onEachDisk((newPlace) => {
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await putFile(disk, layout(path).hardState, await bytesOf(disk, layout(path).hardState, 4096));
     await withStores({ path, disk }, async ({ log }) => {
-      assert.equal(log.recovered.lostPromises, true);
+      assert.equal(log.recovered.lostAcks, true);
       assert.deepEqual(log.recovered.hardState, vote(7, "n3"));
     });
   });
@@ -97,7 +97,7 @@ onEachDisk((newPlace) => {
       for (const start of [1, 2]) {
         await withStores({ path, disk }, async ({ log }) => {
           assert.deepEqual(log.recovered.hardState, vote(9 + target, "n2"), `start ${start}`);
-          assert.equal(log.recovered.lostPromises, true);
+          assert.equal(log.recovered.lostAcks, true);
           assert.deepEqual(log.recovered.promised, { index: Number.MAX_SAFE_INTEGER, term: 9 + target });
         });
       }
@@ -188,7 +188,7 @@ onEachDisk((newPlace) => {
       await withStores(place, async ({ directory, log }) => {
         assert.equal(directory.hardStateWrites.found, written, `start ${start}`);
         await log.persist({ hardState: vote(start, "n3"), append: [] });
-        await directory.refuse();
+        await directory.markStartRefused();
       });
   });
 
@@ -222,7 +222,7 @@ onEachDisk((newPlace) => {
             (found.term === 7 && found.votedFor === "n3") || (found.term === 8 && found.votedFor === "n2"),
             JSON.stringify(found),
           );
-          assert.equal(log.recovered.lostPromises, false);
+          assert.equal(log.recovered.lostAcks, false);
         });
       }
     }
@@ -231,7 +231,7 @@ onEachDisk((newPlace) => {
   test("hard state: after a failed sync nothing is written any more, by any store of the directory", async () => {
     const { path, disk } = await newPlace();
     const failingDisk = spyDisk(disk);
-    await withStores({ path, disk: failingDisk }, async ({ log, catalog, condemnCatalog, installCatalog }) => {
+    await withStores({ path, disk: failingDisk }, async ({ log, catalog, markCatalogDamaged, installCatalog }) => {
       await log.persist({ hardState: undefined, append: entries(2, 5, 1) });
       failingDisk.before = (call) => {
         if (!isHardState(call) || call.operation !== "sync-file") return;
@@ -248,13 +248,13 @@ onEachDisk((newPlace) => {
         failed,
       );
       await assert.rejects(Promise.resolve(catalog?.write([], { sync: true })), failed);
-      await assert.rejects(condemnCatalog(), failed);
+      await assert.rejects(markCatalogDamaged(), failed);
       await assert.rejects(installCatalog(), failed);
     });
     await withStores({ path, disk }, async ({ log }) => {
       assert.deepEqual(log.recovered.hardState, vote(1));
       assert.ok(log.recovered.lastIndex >= 5);
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
     });
   });
 });

@@ -5,9 +5,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { maskedCrc32c } from "../../node/base/crc32c.ts";
 import { ByteReader } from "../../node/storage/system/byte-reader.ts";
-import { readLevelLog } from "../../node/storage/system/level-records.ts";
-import { damageInTables } from "../../node/storage/system/level-tables.ts";
-import { cutWal } from "../../node/storage/system/level-wal.ts";
+import { readLevelDbLog } from "../../node/storage/system/level-records.ts";
+import { findTableDamage } from "../../node/storage/system/level-tables.ts";
+import { repairWal } from "../../node/storage/system/level-wal.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { filesOf } from "./damage.ts";
 import { temporaryDirectory } from "./support.ts";
@@ -42,17 +42,17 @@ test("LevelDB formats: a record in parts is one only when all of them are there,
   const [first, middle, last] = [2, 3, 4].map((kind) => fragment(kind, Buffer.of(kind)));
   const whole = Buffer.concat([first!, middle!, last!]);
   assert.deepEqual(
-    readLevelLog(whole).records.map(({ payload }) => [...payload]),
+    readLevelDbLog(whole).records.map(({ payload }) => [...payload]),
     [[2, 3, 4]],
   );
-  assert.equal(readLevelLog(whole).end, "whole");
-  assert.equal(readLevelLog(Buffer.concat([first!, middle!])).end, "cut off");
-  assert.equal(readLevelLog(whole.subarray(0, whole.length - 1)).end, "cut off");
-  assert.equal(readLevelLog(Buffer.concat([last!, whole])).end, "damaged");
-  assert.equal(readLevelLog(Buffer.concat([first!, fragment(1, Buffer.of(1))])).end, "damaged");
+  assert.equal(readLevelDbLog(whole).end, "whole");
+  assert.equal(readLevelDbLog(Buffer.concat([first!, middle!])).end, "cut off");
+  assert.equal(readLevelDbLog(whole.subarray(0, whole.length - 1)).end, "cut off");
+  assert.equal(readLevelDbLog(Buffer.concat([last!, whole])).end, "damaged");
+  assert.equal(readLevelDbLog(Buffer.concat([first!, fragment(1, Buffer.of(1))])).end, "damaged");
   // Six bytes at the end of a block hold no fragment header and are passed over.
   const full = fragment(1, Buffer.alloc(32_768 - 7 - 6));
-  const next = readLevelLog(Buffer.concat([full, Buffer.alloc(6), fragment(1, Buffer.of(9))]));
+  const next = readLevelDbLog(Buffer.concat([full, Buffer.alloc(6), fragment(1, Buffer.of(9))]));
   assert.deepEqual([next.records.length, next.end], [2, "whole"]);
 });
 
@@ -66,7 +66,7 @@ async function withEdit(edit: readonly number[]): Promise<string> {
 }
 
 test("LevelDB formats: a manifest with an edit that makes no sense is damaged", async () => {
-  assert.equal(await damageInTables(await withEdit([2, 7, 3, 9, 4, 1, 9, 0])), undefined);
+  assert.equal(await findTableDamage(await withEdit([2, 7, 3, 9, 4, 1, 9, 0])), undefined);
   for (const edit of [
     [99], // no such tag
     [1, 5, 65], // a comparator that ends too early
@@ -77,18 +77,18 @@ test("LevelDB formats: a manifest with an edit that makes no sense is damaged", 
     [7, 0, 5, 1, 1, 65], // a table added, without its last key
     [7, 0],
   ])
-    assert.match((await damageInTables(await withEdit(edit))) ?? "none", /CURRENT or the manifest/, edit.join());
+    assert.match((await findTableDamage(await withEdit(edit))) ?? "none", /CURRENT or the manifest/, edit.join());
 });
 
 /** A LevelDB of a table or more, closed. */
 async function withTables(): Promise<{ folder: string; table: string }> {
   const folder = await temporaryDirectory("level");
-  const level = await systemDisk.createLevel(folder, memory);
+  const level = await systemDisk.createLevelDb(folder, memory);
   for (let at = 0; at < 40; at += 1) {
     await level.write([{ key: Buffer.from(`key ${at}`), value: Buffer.alloc(5000, at) }], { sync: false });
   }
   await level.close();
-  await (await systemDisk.openLevel(folder, memory)).close();
+  await (await systemDisk.openLevelDb(folder, memory)).close();
   const [table] = await filesOf(folder, ".ldb");
   return { folder, table: table?.path ?? assert.fail("no table") };
 }
@@ -96,7 +96,7 @@ async function withTables(): Promise<{ folder: string; table: string }> {
 test("LevelDB formats: a table changed in any way is called damaged or read as it was, and never fails the reader", async () => {
   const { folder, table } = await withTables();
   const whole = await readFile(table);
-  assert.equal(await damageInTables(folder), undefined);
+  assert.equal(await findTableDamage(folder), undefined);
   const at = fc.nat(whole.length - 1);
   await fc.assert(
     fc.asyncProperty(at, fc.uint8Array({ minLength: 1, maxLength: 8 }), fc.boolean(), async (from, bytes, cuts) => {
@@ -104,7 +104,7 @@ test("LevelDB formats: a table changed in any way is called damaged or read as i
       changed.set(bytes.subarray(0, whole.length - from), from);
       const written = cuts ? changed.subarray(0, from) : changed;
       await writeFile(table, written);
-      const damage = await damageInTables(folder);
+      const damage = await findTableDamage(folder);
       // The magic and the padding of the footer count for nothing but themselves.
       if (damage === undefined) assert.ok(written.equals(whole) || from >= whole.length - 48);
     }),
@@ -141,37 +141,37 @@ test("LevelDB formats: a table whose blocks have right checksums and make no sen
     [block(Buffer.concat([Buffer.from([0, 1, 1, 65, 0x80]), noRestarts])), [0, 9]], // half a handle
   ] as const) {
     await writeFile(table, tableOf(content, handles));
-    assert.match((await damageInTables(folder)) ?? "none", /\.ldb: /, handles.join());
+    assert.match((await findTableDamage(folder)) ?? "none", /\.ldb: /, handles.join());
   }
   await writeFile(table, tableOf(block(noRestarts), [0, 4, 0, 4]));
-  assert.equal(await damageInTables(folder), undefined, "a table without a row");
+  assert.equal(await findTableDamage(folder), undefined, "a table without a row");
 });
 
 test("LevelDB formats: a table or a write-ahead log that cannot be read is neither damaged nor cut, and its LevelDB is not opened", async () => {
   const { folder, table } = await withTables();
   await systemDisk.unlink(table);
-  await assert.rejects(damageInTables(folder), { code: "ENOENT" });
+  await assert.rejects(findTableDamage(folder), { code: "ENOENT" });
   await mkdir(table);
-  await assert.rejects(damageInTables(folder), { code: "EISDIR" });
+  await assert.rejects(findTableDamage(folder), { code: "EISDIR" });
   const other = await withEdit([2, 7]);
-  await assert.rejects(cutWal(other), { code: "ENOENT" });
+  await assert.rejects(repairWal(other), { code: "ENOENT" });
   await mkdir(join(other, "000007.log"));
-  await assert.rejects(cutWal(other), { code: "EISDIR" });
-  await assert.rejects(systemDisk.openLevel(other, memory), { code: "EISDIR" });
+  await assert.rejects(repairWal(other), { code: "EISDIR" });
+  await assert.rejects(systemDisk.openLevelDb(other, memory), { code: "EISDIR" });
 });
 
 test("LevelDB formats: a record too short for a batch ends the write-ahead log there", async () => {
   const folder = await withEdit([2, 7]);
   const wal = join(folder, "000007.log");
   await writeFile(wal, fragment(1, Buffer.alloc(11)));
-  const cut = await cutWal(folder);
+  const cut = await repairWal(folder);
   assert.equal(cut?.finding, "no batch");
   assert.equal((await readFile(wal)).length, 0);
 });
 
 test("LevelDB: a file of the write-ahead log that goes away during a sync is not missed, any other failure is told", async () => {
   const folder = await temporaryDirectory("level");
-  const level = await systemDisk.createLevel(folder, memory);
+  const level = await systemDisk.createLevelDb(folder, memory);
   await symlink(join(folder, "nowhere"), join(folder, "000001.log"));
   await level.sync();
   await symlink(join(folder, "000002.log"), join(folder, "000002.log"));

@@ -2,73 +2,73 @@ import assert from "node:assert/strict";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { LevelDamagedError } from "../../node/storage/disk.ts";
+import { LevelDbDamagedError } from "../../node/storage/disk.ts";
 import { FailStop } from "../../node/storage/fail-stop.ts";
-import { createLevel, type LevelOptions, type LevelStore, openLevel } from "../../node/storage/level.ts";
-import { readLevelLog } from "../../node/storage/system/level-records.ts";
-import { damageInTables } from "../../node/storage/system/level-tables.ts";
+import { createLevelDb, type LevelDbOptions, type LevelDbStore, openLevelDb } from "../../node/storage/level.ts";
+import { readLevelDbLog } from "../../node/storage/system/level-records.ts";
+import { findTableDamage } from "../../node/storage/system/level-tables.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { temporaryDirectory } from "./support.ts";
 
-function optionsFor(path: string): LevelOptions {
+function optionsFor(path: string): LevelDbOptions {
   return {
     path,
     memory: { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 },
     disk: systemDisk,
     failStop: new FailStop(),
-    openLevels: new Set<LevelStore>(),
+    openDatabases: new Set<LevelDbStore>(),
   };
 }
 
 test("LevelDB: one whose CURRENT is gone, or all of it, is refused, never called damaged, and never created anew", async () => {
   const path = await temporaryDirectory();
-  const level = await createLevel(optionsFor(path));
+  const level = await createLevelDb(optionsFor(path));
   await level.write([{ key: Buffer.of(1), value: Buffer.of(2) }], { sync: true });
   await level.close();
   await rm(join(path, "CURRENT"));
   const refusal = { code: "storage-failed", message: /ENOENT.*CURRENT/ };
-  await assert.rejects(openLevel(optionsFor(path)), refusal);
+  await assert.rejects(openLevelDb(optionsFor(path)), refusal);
   assert.equal((await readdir(path)).includes("CURRENT"), false);
   await rm(path, { recursive: true });
-  await assert.rejects(openLevel(optionsFor(path)), refusal);
+  await assert.rejects(openLevelDb(optionsFor(path)), refusal);
 });
 
 test("LevelDB: creating one where something lies already is refused", async () => {
   const path = await temporaryDirectory();
   await mkdir(path);
   await writeFile(join(path, "CURRENT"), "");
-  await assert.rejects(createLevel(optionsFor(path)), { code: "storage-failed" });
+  await assert.rejects(createLevelDb(optionsFor(path)), { code: "storage-failed" });
 });
 
 test("LevelDB: a second handle on an open one is not called damage", async () => {
   const path = await temporaryDirectory();
-  const level = await createLevel(optionsFor(path));
-  await assert.rejects(openLevel(optionsFor(path)), { code: "storage-failed" });
+  const level = await createLevelDb(optionsFor(path));
+  await assert.rejects(openLevelDb(optionsFor(path)), { code: "storage-failed" });
   await level.close();
 });
 
 test("LevelDB: half-written tables that a compaction left behind do not count as damage", async () => {
   const path = await temporaryDirectory();
-  const level = await createLevel(optionsFor(path));
+  const level = await createLevelDb(optionsFor(path));
   await level.write([{ key: Buffer.of(1), value: Buffer.alloc(100_000) }], { sync: true });
   await level.close();
   await writeFile(join(path, "009999.ldb"), "half a table");
-  const again = await openLevel(optionsFor(path));
+  const again = await openLevelDb(optionsFor(path));
   assert.equal(again.get(Buffer.of(1))?.byteLength, 100_000);
   await again.close();
 });
 
 test("LevelDB: where a table cannot be opened, a page of rows says so, and does not go on behind its rows", async () => {
   const path = await temporaryDirectory();
-  await (await createLevel(optionsFor(path))).close();
+  await (await createLevelDb(optionsFor(path))).close();
   const key = (number: number) => Buffer.of(1, number);
   for (const odd of [0, 1]) {
-    const level = await openLevel(optionsFor(path)); // makes a table of what the one before has written
+    const level = await openLevelDb(optionsFor(path)); // makes a table of what the one before has written
     const writes = Array.from({ length: 100 }, (_, at) => ({ key: key(2 * at + odd), value: Buffer.alloc(10) }));
     await level.write(writes, { sync: true });
     await level.close();
   }
-  const level = await openLevel(optionsFor(path));
+  const level = await openLevelDb(optionsFor(path));
   const [oldest = assert.fail("no table")] = (await readdir(path)).filter((name) => name.endsWith(".ldb")).sort();
   await rename(join(path, oldest), `${path}-away`);
   const range = { from: key(0), before: Buffer.of(2) };
@@ -85,7 +85,10 @@ test("LevelDB: where a table cannot be opened, a page of rows says so, and does 
 
 test("LevelDB: a page of a snapshot takes no longer for what was written behind its range since", async () => {
   const path = await temporaryDirectory();
-  const level = await createLevel({ ...optionsFor(path), memory: { writeBufferBytes: 32 << 20, cacheBytes: 1 << 20 } });
+  const level = await createLevelDb({
+    ...optionsFor(path),
+    memory: { writeBufferBytes: 32 << 20, cacheBytes: 1 << 20 },
+  });
   const value = Buffer.alloc(4);
   const write = async (first: number, count: number) =>
     await level.write(
@@ -110,20 +113,20 @@ test("LevelDB: a page of a snapshot takes no longer for what was written behind 
 
 test("LevelDB: a manifest with a hole is damage; the beginning of an edit at its end, or zeros there, are not", async () => {
   const path = await temporaryDirectory();
-  const level = await createLevel(optionsFor(path));
+  const level = await createLevelDb(optionsFor(path));
   for (let turn = 1; turn <= 10; turn += 1) {
     await level.write([{ key: Buffer.of(turn), value: Buffer.alloc(40_000) }], { sync: true });
   }
   await level.close();
   const manifest = join(path, (await readFile(join(path, "CURRENT"), "latin1")).trim());
   const whole = await readFile(manifest);
-  const { records } = readLevelLog(whole);
+  const { records } = readLevelDbLog(whole);
   assert.ok(records.length >= 3);
   for (const tail of [Buffer.alloc(5000), whole.subarray(0, 20)]) {
     await writeFile(manifest, Buffer.concat([whole, tail]));
-    assert.equal(await damageInTables(path), undefined);
+    assert.equal(await findTableDamage(path), undefined);
   }
   // LevelDB would skip what follows, and open an older state.
   await writeFile(manifest, Buffer.from(whole).fill(0, records.at(-3)?.end, records.at(-2)?.end));
-  await assert.rejects(openLevel(optionsFor(path)), LevelDamagedError);
+  await assert.rejects(openLevelDb(optionsFor(path)), LevelDbDamagedError);
 });

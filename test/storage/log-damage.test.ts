@@ -38,15 +38,15 @@ async function filled(flushed: boolean): Promise<string> {
 
 /** The law of a damaged log: a whole prefix, flagged unless it is complete, and it goes on without a gap. */
 async function assertHonest(log: LogStore): Promise<"whole" | "lost"> {
-  const { lastIndex, lostPromises, hardState } = log.recovered;
+  const { lastIndex, lostAcks, hardState } = log.recovered;
   assert.deepEqual(hardState, vote(2, "n3"));
   assert.deepEqual(
     await contentOf(log, log.recovered.base.index + 1, 700),
     held.slice(log.recovered.base.index - 1, lastIndex - 1).map(lineOf),
   );
-  assert.equal(lostPromises, lastIndex < 601 || log.recovered.base.index > 1, `ends at ${lastIndex}`);
+  assert.equal(lostAcks, lastIndex < 601 || log.recovered.base.index > 1, `ends at ${lastIndex}`);
   assert.equal(log.size.entries, lastIndex - log.recovered.base.index, "only what was kept counts");
-  return lostPromises ? "lost" : "whole";
+  return lostAcks ? "lost" : "whole";
 }
 
 test("log damage: with CURRENT emptied it is empty after what is applied, and promises are lost until it is refilled", async () => {
@@ -58,16 +58,16 @@ test("log damage: with CURRENT emptied it is empty after what is applied, and pr
   await withStores(path, async ({ log }) => {
     assert.deepEqual(log.recovered.base, position(100, 2));
     assert.equal(log.recovered.lastIndex, 100);
-    assert.equal(log.recovered.lostPromises, true);
+    assert.equal(log.recovered.lostAcks, true);
     assert.deepEqual(log.recovered.hardState, vote(2, "n3"));
     await log.persist({ hardState: undefined, append: held.slice(99, 400) });
   });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, true, "a part is not all");
+    assert.equal(log.recovered.lostAcks, true, "a part is not all");
     await log.persist({ hardState: undefined, append: held.slice(400) });
   });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, false);
+    assert.equal(log.recovered.lostAcks, false);
     assert.equal(log.recovered.lastIndex, 601);
   });
 });
@@ -76,13 +76,13 @@ test("log damage: the core's word that all is refilled outlives a restart", asyn
   const path = await filled(false);
   await writeFile(join(layout(path).log(1), "CURRENT"), "");
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, true);
+    assert.equal(log.recovered.lostAcks, true);
     await log.persist({ hardState: vote(5), append: entries(2, 9, 5) });
-    await log.promisesRefilled();
+    await log.markAcksRestored();
     await log.persist({ hardState: undefined, append: entries(9, 10, 5) });
   });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, false);
+    assert.equal(log.recovered.lostAcks, false);
     assert.equal(log.recovered.lastIndex, 10);
   });
 });
@@ -100,7 +100,7 @@ test("log damage: a snapshot behind everything promised makes it whole, one befo
       await log.persist({ hardState: vote(4), append: [] });
       await log.reset(to);
     });
-    await withStores(path, async ({ log }) => assert.equal(log.recovered.lostPromises, lost, `${to.index}`));
+    await withStores(path, async ({ log }) => assert.equal(log.recovered.lostAcks, lost, `${to.index}`));
   }
 });
 
@@ -114,7 +114,7 @@ test("log damage: without log and catalog it starts from nothing, and says so", 
   await withStores(path, async ({ log, catalog }) => {
     assert.equal(catalog, undefined);
     assert.equal(log.recovered.lastIndex, 0);
-    assert.equal(log.recovered.lostPromises, true);
+    assert.equal(log.recovered.lostAcks, true);
   });
 });
 
@@ -135,7 +135,7 @@ test("log damage: an emptied table file is missed", async () => {
   for (const table of await filesOf(layout(path).log(1), ".ldb")) {
     const copy = await copyOf(path);
     await truncate(table.path.replace(path, copy));
-    await withStores(copy, async ({ log }) => assert.equal(log.recovered.lostPromises, true));
+    await withStores(copy, async ({ log }) => assert.equal(log.recovered.lostAcks, true));
   }
 });
 
@@ -173,7 +173,7 @@ test("log damage: an older state of the whole log, sound in itself, is missed by
   await rm(log1, { recursive: true });
   await cp(`${path}-older`, log1, { recursive: true });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, true);
+    assert.equal(log.recovered.lostAcks, true);
     assert.ok(log.recovered.lastIndex < 20, "as long as promised, but not what was promised");
   });
 });
@@ -192,12 +192,12 @@ test("log damage: entries found behind the claim after a crash are covered by it
     await assert.rejects(log.persist({ hardState: undefined, append: entries(6, 9, 1) }));
   });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, false);
+    assert.equal(log.recovered.lostAcks, false);
     assert.equal(log.recovered.lastIndex, 9, "the core may acknowledge these without writing them again");
   });
   await rm(log1, { recursive: true });
   await cp(`${path}-older`, log1, { recursive: true });
-  await withStores(path, async ({ log }) => assert.equal(log.recovered.lostPromises, true));
+  await withStores(path, async ({ log }) => assert.equal(log.recovered.lostAcks, true));
 });
 
 test("log damage: an overwritten entry that LevelDB brings back is not taken into the chain", async () => {
@@ -209,7 +209,7 @@ test("log damage: an overwritten entry that LevelDB brings back is not taken int
   });
   await raw(path, (level) => level.put(entryKey(12), former ?? assert.fail()));
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostPromises, true);
+    assert.equal(log.recovered.lostAcks, true);
     assert.equal(log.recovered.lastIndex, 11);
   });
 });

@@ -54,7 +54,7 @@ onEachDisk((newPlace) => {
     });
     await withStores(place, async ({ log }) => {
       assert.deepEqual(await contentOf(log, 2, 20), expected);
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
       assert.deepEqual(log.recovered.termRuns, [position(2, 1), position(6, 2)]);
     });
   });
@@ -99,7 +99,7 @@ onEachDisk((newPlace) => {
     await withStores(place, async ({ log }) => {
       assert.deepEqual(log.recovered.base, position(10_010, 2));
       assert.deepEqual(await contentOf(log, 10_011, 10_012), entries(10_011, 10_012, 2).map(lineOf));
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
     });
   });
 
@@ -116,7 +116,7 @@ onEachDisk((newPlace) => {
       await withStores({ path, disk }, async ({ log }) => {
         assert.deepEqual(log.recovered.base, to);
         assert.deepEqual(log.recovered.hardState, vote(4, "n2"));
-        assert.equal(log.recovered.lostPromises, false);
+        assert.equal(log.recovered.lostAcks, false);
         assert.equal((await contentOf(log, to.index + 1, to.index + 9)).length, 3);
         assert.deepEqual(
           (await disk.names(path)).filter((name) => name.startsWith("log-")),
@@ -137,7 +137,7 @@ onEachDisk((newPlace) => {
     await withStores(place, async ({ log }) => {
       assert.deepEqual(log.recovered.base, position(90, 3));
       assert.equal(log.recovered.lastIndex, 90);
-      assert.equal(log.recovered.lostPromises, false);
+      assert.equal(log.recovered.lostAcks, false);
     });
   });
 

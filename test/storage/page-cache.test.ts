@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { PageCache } from "../../node/storage/system/page-cache.ts";
+import { PageCacheReader } from "../../node/storage/system/page-cache.ts";
 import { temporaryFolder } from "./blobs/builders.ts";
 
 const sizeBytes = 1000;
@@ -20,7 +20,7 @@ async function reads(t: { after(task: () => Promise<void>): void }) {
   let nowMs = 0;
   let takesMs = 0;
   let isReading = false;
-  const cache = new PageCache({
+  const cache = new PageCacheReader({
     monotonicMs: () => {
       if (isReading) nowMs += takesMs;
       isReading = !isReading;
@@ -31,7 +31,7 @@ async function reads(t: { after(task: () => Promise<void>): void }) {
     readCold: () => cache.read(fd, Buffer.alloc(sizeBytes), 0),
     read: (lastsMs = 0, position = 0, length = sizeBytes) => {
       isReading = false;
-      cache.touched(fd, 0, 1);
+      cache.recordAccess(fd, 0, 1);
       isReading = false;
       takesMs = lastsMs;
       return cache.read(fd, Buffer.alloc(length), position);

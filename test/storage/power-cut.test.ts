@@ -3,8 +3,8 @@ import fs, { readdirSync } from "node:fs";
 import { appendFile, cp, open, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { test } from "node:test";
-import { readLevelLog } from "../../node/storage/system/level-records.ts";
-import { cutWal } from "../../node/storage/system/level-wal.ts";
+import { readLevelDbLog } from "../../node/storage/system/level-records.ts";
+import { repairWal } from "../../node/storage/system/level-wal.ts";
 import { examples, isLongForm } from "../support/long-form.ts";
 import { filesOf, flipBit } from "./damage.ts";
 import { cutPower, pageBytes, randomFrom, replay, type Taken, takeTurns, turnOf } from "./power-cut.ts";
@@ -101,7 +101,7 @@ test("power cut: a flipped bit at rest, also where it was synced, gives an earli
     const copy = await copyOf(path);
     await flipBit(wal.path.replace(path, copy), offset, offset % 8);
     await withStores(copy, async (stores) => {
-      assert.equal(stores.log.recovered.lostPromises, false);
+      assert.equal(stores.log.recovered.lostAcks, false);
       count[stores.catalog === undefined ? "none" : "earlier"] += 1;
       if (stores.catalog === undefined) return;
       const turn = await turnOf(stores);
@@ -152,7 +152,7 @@ async function someWrites() {
   const [wal] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(wal !== undefined && wal.sizeBytes < 32_768);
   const file = await readFile(wal.path);
-  const { records } = readLevelLog(file);
+  const { records } = readLevelDbLog(file);
   assert.equal(records.length, turns.length);
   return { path, wal: wal.path, file, ends: records.map(({ end }) => end), turns };
 }
@@ -166,7 +166,7 @@ test("power cut: a write that is missing where all that is left has right checks
 test("power cut: batches of a former file behind the last one are not taken for new ones", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   await appendFile(wal, file.subarray(ends[0], ends[1]));
-  assert.match((await cutWal(layout(path).catalog(1)))?.finding ?? "", /is due/);
+  assert.match((await repairWal(layout(path).catalog(1)))?.finding ?? "", /is due/);
   assert.equal(await withStores(path, turnOf), turns.at(-1));
 });
 
@@ -174,7 +174,7 @@ test("power cut: zeros from one batch to the end of another, or behind the last,
   const { path, wal, file, ends, turns } = await someWrites();
   const copy = await copyOf(path);
   await appendFile(wal, Buffer.alloc(100_000));
-  assert.equal((await cutWal(layout(path).catalog(1)))?.finding, "zeros");
+  assert.equal((await repairWal(layout(path).catalog(1)))?.finding, "zeros");
   assert.deepEqual(await readFile(wal), file);
   await writeFile(wal.replace(path, copy), Buffer.from(file).fill(0, ends[1], ends[2]));
   assert.equal(await withStores(copy, turnOf), turns[1]);
@@ -182,7 +182,7 @@ test("power cut: zeros from one batch to the end of another, or behind the last,
 
 test("power cut: nothing is cut from a whole write-ahead log", async () => {
   const { path } = await workedBy("two-files");
-  assert.equal(await cutWal(layout(path).catalog(1)), undefined);
+  assert.equal(await repairWal(layout(path).catalog(1)), undefined);
 });
 
 test("catalog: a synced write syncs every file of the write-ahead log that still counts, and the folder", {

@@ -26,7 +26,7 @@ export async function takeTurns(
   when: "one-file" | "two-files" | "two-synced",
   groups: number,
 ): Promise<Taken> {
-  const child = spawn(process.execPath, [join(import.meta.dirname, "turns-child.ts"), path, when, String(groups)], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, "workload-child.ts"), path, when, String(groups)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   after(() => child.kill("SIGKILL"));
@@ -103,7 +103,7 @@ export async function turnOf({ catalog }: InUse): Promise<number> {
 
 /** Replays the log behind the catalog, after checking that it holds all that is not in the catalog. */
 export async function replay({ log, catalog }: InUse, taken: Taken, turn: number): Promise<void> {
-  assert.equal(log.recovered.lostPromises, false);
+  assert.equal(log.recovered.lostAcks, false);
   assert.ok(log.recovered.base.index <= turn + 1, `the log starts at ${log.recovered.base.index}`);
   const missing = Array.from({ length: taken.logged - turn }, (_, offset) => turn + 1 + offset);
   assert.deepEqual(

@@ -5,29 +5,29 @@ import { RowCache } from "../../node/storage/row-cache.ts";
 test("Row cache: hands out the same array until the row is written", () => {
   const cache = new RowCache();
   const value = Buffer.from("value");
-  cache.keep("key", value);
+  cache.set("key", value);
   assert.equal(cache.get("key"), value);
-  cache.written("key", Buffer.from("another"));
+  cache.update("key", Buffer.from("another"));
   const another = cache.get("key");
   assert.equal(another?.toString(), "another");
   assert.equal(cache.get("key"), another);
-  cache.written("key", undefined);
+  cache.update("key", undefined);
   assert.equal(cache.get("key"), undefined);
 });
 
 test("Row cache: what is written is kept only where it was read before", () => {
   const cache = new RowCache();
-  cache.written("key", Buffer.from("value"));
+  cache.update("key", Buffer.from("value"));
   assert.equal(cache.get("key"), undefined);
 });
 
 test("Row cache: what is read again and again stays, what is not makes room", () => {
   const cache = new RowCache();
   const value = Buffer.from("value");
-  cache.keep("hot", value);
-  cache.keep("cold", value);
+  cache.set("hot", value);
+  cache.set("cold", value);
   for (let row = 0; row < 100_000; row += 1) {
-    cache.keep(`row ${row}`, value);
+    cache.set(`row ${row}`, value);
     if (row % 1000 === 0) assert.equal(cache.get("hot"), value);
   }
   assert.equal(cache.get("cold"), undefined);
@@ -35,15 +35,15 @@ test("Row cache: what is read again and again stays, what is not makes room", ()
 
 test("Row cache: a row of any age goes when it is removed", () => {
   const cache = new RowCache();
-  cache.keep("aged", Buffer.from("value"));
-  for (let row = 0; row < 16_384; row += 1) cache.keep(`row ${row}`, Buffer.from("value"));
+  cache.set("aged", Buffer.from("value"));
+  for (let row = 0; row < 16_384; row += 1) cache.set(`row ${row}`, Buffer.from("value"));
   assert.ok(cache.get("aged"));
-  cache.written("aged", undefined);
+  cache.update("aged", undefined);
   assert.equal(cache.get("aged"), undefined);
 });
 
 test("Row cache: large values are not kept", () => {
   const cache = new RowCache();
-  cache.keep("large", Buffer.alloc(1 << 20));
+  cache.set("large", Buffer.alloc(1 << 20));
   assert.equal(cache.get("large"), undefined);
 });

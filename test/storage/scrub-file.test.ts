@@ -4,7 +4,7 @@ import { crc32 } from "node:zlib";
 import { newBlobId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { layoutOf } from "../../node/storage/layout.ts";
-import { openScrubFile } from "../../node/storage/scrub-file.ts";
+import { openScrubProgressFile } from "../../node/storage/scrub-file.ts";
 import { spyDisk, systemError } from "./spy-disk.ts";
 import { flipByte, onEachDisk, putFile } from "./test-disks.ts";
 
@@ -13,21 +13,21 @@ onEachDisk((newPlace) => {
     const { path: dataDir, disk } = await newPlace();
     await disk.makeDirectory(dataDir);
     const options = { dataDir, disk, logger: silentLogger };
-    return { ...options, path: layoutOf(dataDir).scrub, open: () => openScrubFile(options) };
+    return { ...options, path: layoutOf(dataDir).scrub, open: () => openScrubProgressFile(options) };
   }
 
   test("Scrub file: what was saved last is found again", async () => {
     const { open } = await place();
-    assert.equal((await open()).found, undefined);
+    assert.equal((await open()).saved, undefined);
     const first = { roundStartedAt: 5, cursor: undefined, previousRoundStartedAt: undefined };
     const last = { roundStartedAt: 7, cursor: newBlobId(), previousRoundStartedAt: 5 };
     const file = await open();
     await file.save(first);
-    assert.deepEqual((await open()).found, first);
+    assert.deepEqual((await open()).saved, first);
     file.comparedUpTo = newBlobId();
     await file.save(last);
-    const { found, comparedUpTo } = await open();
-    assert.deepEqual([found, comparedUpTo], [last, file.comparedUpTo]);
+    const { saved, comparedUpTo } = await open();
+    assert.deepEqual([saved, comparedUpTo], [last, file.comparedUpTo]);
   });
 
   test("Scrub file: a damaged one, or one of anything else, is as none, and is replaced", async () => {
@@ -38,16 +38,16 @@ onEachDisk((newPlace) => {
     const sizeBytes = (await disk.sizeAt(path)) ?? 0;
     for (let offset = 0; offset < sizeBytes; offset += 1) {
       await flipByte(disk, path, offset);
-      assert.equal((await open()).found, undefined, `byte ${offset}`);
+      assert.equal((await open()).saved, undefined, `byte ${offset}`);
       await flipByte(disk, path, offset);
     }
-    assert.deepEqual((await open()).found, progress);
+    assert.deepEqual((await open()).saved, progress);
     for (const bytes of ["", "{}", "00000000 {}", "x".repeat(10_000), sealed('{"roundStartedAt":-1}'), sealed("{")]) {
       await putFile(disk, path, Buffer.from(bytes));
-      assert.equal((await open()).found, undefined);
+      assert.equal((await open()).saved, undefined);
     }
     await file.save(progress);
-    assert.deepEqual((await open()).found, progress);
+    assert.deepEqual((await open()).saved, progress);
   });
 });
 
@@ -56,7 +56,7 @@ test("Scrub file: one that cannot be written ends nothing", async () => {
   disk.before = () => {
     throw systemError("ENOSPC");
   };
-  const file = await openScrubFile({ dataDir: "/nowhere", disk, logger: silentLogger });
+  const file = await openScrubProgressFile({ dataDir: "/nowhere", disk, logger: silentLogger });
   await file.save({ roundStartedAt: 5, cursor: undefined, previousRoundStartedAt: undefined });
 });
 

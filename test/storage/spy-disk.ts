@@ -1,4 +1,4 @@
-import type { LevelHandle, LevelReader, StorageDisk } from "../../node/storage/disk.ts";
+import type { LevelDbHandle, LevelDbReader, StorageDisk } from "../../node/storage/disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
 export type DiskOperation =
@@ -34,9 +34,9 @@ export interface SpyDisk extends Mutable<StorageDisk> {
   /** Called before each call; what it throws is the call's failure, what it awaits holds the call up. */
   before: (call: DiskCall) => void | Promise<void>;
   /** Who answers reads of a LevelDB: as a rule itself. */
-  reads: (path: string, level: LevelReader) => Partial<LevelReader>;
+  reads: (path: string, level: LevelDbReader) => Partial<LevelDbReader>;
   /** Likewise for what a LevelDB was at one moment. */
-  snapshots: (level: LevelReader) => Partial<LevelReader>;
+  snapshots: (level: LevelDbReader) => Partial<LevelDbReader>;
 }
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
@@ -60,13 +60,16 @@ export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
     paths.set(fd, path);
     return fd;
   };
-  const readsOf = (level: LevelReader): LevelReader => ({
+  const readsOf = (level: LevelDbReader): LevelDbReader => ({
     get: (key) => level.get(key),
     rows: (range, groupBytes) => level.rows(range, groupBytes),
     first: (range, limit) => level.first(range, limit),
   });
-  const reader = (path: string, level: LevelReader): LevelReader => ({ ...readsOf(level), ...spy.reads(path, level) });
-  const watched = (path: string, level: LevelHandle): LevelHandle => ({
+  const reader = (path: string, level: LevelDbReader): LevelDbReader => ({
+    ...readsOf(level),
+    ...spy.reads(path, level),
+  });
+  const watched = (path: string, level: LevelDbHandle): LevelDbHandle => ({
     get: (key) => reader(path, level).get(key),
     rows: (range, groupBytes) => reader(path, level).rows(range, groupBytes),
     first: (range, limit) => reader(path, level).first(range, limit),
@@ -105,17 +108,17 @@ export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
     rename: (from, to) => watch("rename", to, 0, () => inner.rename(from, to)),
     link: (from, to) => watch("link", to, 0, () => inner.link(from, to)),
     unlink: (path) => watch("unlink", path, 0, () => inner.unlink(path)),
-    createLevel: (path, memory) =>
-      watch("create-level", path, 0, async () => watched(path, await inner.createLevel(path, memory))),
-    cutLevel: (path) => watch("cut-level", path, 0, () => inner.cutLevel(path)),
-    openLevel: (path, memory) =>
-      watch("open-level", path, 0, async () => watched(path, await inner.openLevel(path, memory))),
+    createLevelDb: (path, memory) =>
+      watch("create-level", path, 0, async () => watched(path, await inner.createLevelDb(path, memory))),
+    repairLevelDb: (path) => watch("cut-level", path, 0, () => inner.repairLevelDb(path)),
+    openLevelDb: (path, memory) =>
+      watch("open-level", path, 0, async () => watched(path, await inner.openLevelDb(path, memory))),
     close: (fd) => inner.close(fd),
     sizeOf: (fd) => inner.sizeOf(fd),
     sizeAt: (path) => inner.sizeAt(path),
     names: (path) => inner.names(path),
-    room: (path) => inner.room(path),
-    levelBytes: (path) => inner.levelBytes(path),
+    space: (path) => inner.space(path),
+    levelDbBytes: (path) => inner.levelDbBytes(path),
     lock: (path) => inner.lock(path),
   };
   return spy;

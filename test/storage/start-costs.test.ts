@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Pace } from "../../node/base/spare-time.ts";
-import type { LevelReader } from "../../node/storage/disk.ts";
+import type { Throttle } from "../../node/base/spare-time.ts";
+import type { LevelDbReader } from "../../node/storage/disk.ts";
 import { examples } from "../support/long-form.ts";
 import { blobHarness, tinySegments } from "./blobs/blob-harness.ts";
 import { blobOf } from "./blobs/builders.ts";
@@ -12,7 +12,7 @@ import { temporaryDirectory, use } from "./support.ts";
 /** Counts the rows that are read of any LevelDB. */
 function countReads(disk: SpyDisk): { rows: number } {
   const read = { rows: 0 };
-  disk.reads = (_, level): LevelReader => ({
+  disk.reads = (_, level): LevelDbReader => ({
     get: (key) => {
       read.rows += 1;
       return level.get(key);
@@ -33,8 +33,8 @@ function countReads(disk: SpyDisk): { rows: number } {
 }
 
 /** Gives no turn: what is done in spare time is no part of a start. */
-const never: Pace = {
-  piece: (signal) =>
+const never: Throttle = {
+  run: (signal) =>
     new Promise((_, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     }),
@@ -66,7 +66,7 @@ test("Storage: a start reads as few rows, however many versions there are, and b
   for (let round = 0; round < examples(10, 500); round++) {
     const blobs = Array.from({ length: 200 }, () => blobOf(100));
     await store.store(blobs);
-    await store.remove(blobs.slice(50).map(({ facts }) => facts.blobId));
+    await store.remove(blobs.slice(50).map(({ info }) => info.blobId));
   }
   // A segment that was being given back has a note of its own.
   const last = await startCost();

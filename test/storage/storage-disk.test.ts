@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Write } from "../../node/catalog/types.ts";
-import { LevelClosedError, LevelDamagedError, LevelLockedError, type LevelReader } from "../../node/storage/disk.ts";
+import {
+  LevelDbClosedError,
+  LevelDbDamagedError,
+  LevelDbLockedError,
+  type LevelDbReader,
+} from "../../node/storage/disk.ts";
 import { freeBytesOf } from "../../node/storage/system/files.ts";
 import { bytesOf, type DiskPlace, onEachDisk, putFile } from "./test-disks.ts";
 
@@ -15,7 +20,7 @@ function put(key: string, value: string): Write {
   return { key: Buffer.from(key), value: Buffer.from(value) };
 }
 
-async function textOf(reader: LevelReader): Promise<string> {
+async function textOf(reader: LevelDbReader): Promise<string> {
   const rows: string[] = [];
   for await (const group of reader.rows(everything, 100)) {
     rows.push(...group.map(({ key, value }) => `${Buffer.from(key).toString()}=${Buffer.from(value).toString()}`));
@@ -121,14 +126,14 @@ onEachDisk((newPlace) => {
 
   test("disk: there is room, and it is told", async () => {
     const { path, disk } = await place();
-    assert.ok((await disk.room(path)).freeBytes > 0);
+    assert.ok((await disk.space(path)).freeBytes > 0);
   });
 
   test("disk: a lock makes its folder, has one holder, and is free when it was released", async () => {
     const { path, disk } = await newPlace();
     const folder = join(path, "deep", "lock");
     const lock = await disk.lock(folder);
-    await assert.rejects(disk.lock(folder), LevelLockedError);
+    await assert.rejects(disk.lock(folder), LevelDbLockedError);
     await lock.release();
     await (await disk.lock(folder)).release();
     assert.deepEqual(await disk.names(path), ["deep"]);
@@ -137,40 +142,40 @@ onEachDisk((newPlace) => {
   test("disk: a LevelDB is created where there is nothing, opened where there is one, by one at a time", async () => {
     const { path, disk } = await place();
     const folder = join(path, "level");
-    await refused("ENOENT", () => disk.openLevel(folder, memory));
-    await refused("ENOENT", () => disk.cutLevel(folder));
-    const level = await disk.createLevel(folder, memory);
-    await assert.rejects(disk.openLevel(folder, memory), LevelLockedError);
+    await refused("ENOENT", () => disk.openLevelDb(folder, memory));
+    await refused("ENOENT", () => disk.repairLevelDb(folder));
+    const level = await disk.createLevelDb(folder, memory);
+    await assert.rejects(disk.openLevelDb(folder, memory), LevelDbLockedError);
     await level.close();
-    await refused("EEXIST", () => disk.createLevel(folder, memory));
-    await (await disk.openLevel(folder, memory)).close();
+    await refused("EEXIST", () => disk.createLevelDb(folder, memory));
+    await (await disk.openLevelDb(folder, memory)).close();
     await disk.removeTree(folder);
-    await refused("ENOENT", () => disk.openLevel(folder, memory));
-    await refused("ENOENT", () => disk.createLevel(join(path, "none", "level"), memory));
+    await refused("ENOENT", () => disk.openLevelDb(folder, memory));
+    await refused("ENOENT", () => disk.createLevelDb(join(path, "none", "level"), memory));
   });
 
   test("disk: a LevelDB without its CURRENT is missing, and one whose CURRENT names nothing is damaged", async () => {
     const { path, disk } = await place();
     const folder = join(path, "level");
     await disk.makeDirectory(folder);
-    await refused("ENOENT", () => disk.cutLevel(folder));
-    await refused("ENOENT", () => disk.openLevel(folder, memory));
+    await refused("ENOENT", () => disk.repairLevelDb(folder));
+    await refused("ENOENT", () => disk.openLevelDb(folder, memory));
     await putFile(disk, join(folder, "CURRENT"), Buffer.alloc(0));
-    assert.equal(await disk.cutLevel(folder), undefined);
-    await assert.rejects(disk.openLevel(folder, memory), LevelDamagedError);
+    assert.equal(await disk.repairLevelDb(folder), undefined);
+    await assert.rejects(disk.openLevelDb(folder, memory), LevelDbDamagedError);
   });
 
   test("disk: the rows of a LevelDB are those of its batches, in byte order, also after it was opened again", async () => {
     const { path, disk } = await place();
-    const level = await disk.createLevel(join(path, "level"), memory);
+    const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write([put("b", "1"), put("a", "2"), put("\u00e9", "3")], { sync: false });
     await level.write([put("c", "4"), { key: Buffer.from("b"), value: undefined }, put("a", "5")], { sync: true });
     await level.write([], { sync: false });
     await level.sync();
     assert.equal(await textOf(level), "a=5,c=4,\u00e9=3");
     await level.close();
-    assert.equal(await disk.cutLevel(join(path, "level")), undefined);
-    const again = await disk.openLevel(join(path, "level"), memory);
+    assert.equal(await disk.repairLevelDb(join(path, "level")), undefined);
+    const again = await disk.openLevelDb(join(path, "level"), memory);
     assert.equal(await textOf(again), "a=5,c=4,\u00e9=3");
     assert.equal(again.get(Buffer.from("b")), undefined);
     assert.deepEqual(Buffer.from(again.get(Buffer.from("c")) ?? assert.fail()), Buffer.from("4"));
@@ -185,7 +190,7 @@ onEachDisk((newPlace) => {
 
   test("disk: what is handed to a LevelDB may be used again by its owner", async () => {
     const { path, disk } = await place();
-    const level = await disk.createLevel(join(path, "level"), memory);
+    const level = await disk.createLevelDb(join(path, "level"), memory);
     const write = put("k", "before");
     await level.write([write], { sync: true });
     write.key.fill(0);
@@ -196,7 +201,7 @@ onEachDisk((newPlace) => {
 
   test("disk: a snapshot and a walk that has begun see one moment, whatever is written meanwhile", async () => {
     const { path, disk } = await place();
-    const level = await disk.createLevel(join(path, "level"), memory);
+    const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "old"), { sync: false });
     const snapshot = level.snapshot();
     const walk = level.rows(everything, 1 << 20);
@@ -209,24 +214,24 @@ onEachDisk((newPlace) => {
     assert.equal(Buffer.from(snapshot.get(Buffer.from("k00600")) ?? assert.fail()).toString(), "old");
     assert.equal((await snapshot.first(everything, 3000)).length, 2500);
     await snapshot.close();
-    assert.throws(() => snapshot.get(Buffer.from("k00600")), LevelClosedError);
-    await assert.rejects(snapshot.first(everything, 1), LevelClosedError);
+    assert.throws(() => snapshot.get(Buffer.from("k00600")), LevelDbClosedError);
+    await assert.rejects(snapshot.first(everything, 1), LevelDbClosedError);
     await level.close();
   });
 
   test("disk: reads of a LevelDB that was closed, or is closed in the middle, say so", async () => {
     const { path, disk } = await place();
-    const level = await disk.createLevel(join(path, "level"), memory);
+    const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "x"), { sync: false });
     const snapshot = level.snapshot();
     const walk = level.rows(everything, 1000);
     await walk.next();
     await level.close();
-    await assert.rejects(walk.next(), LevelClosedError);
-    assert.throws(() => level.get(Buffer.from("k")), LevelClosedError);
-    assert.throws(() => snapshot.get(Buffer.from("k")), LevelClosedError);
-    await assert.rejects(level.first(everything, 1), LevelClosedError);
-    await assert.rejects(textOf(level), LevelClosedError);
+    await assert.rejects(walk.next(), LevelDbClosedError);
+    assert.throws(() => level.get(Buffer.from("k")), LevelDbClosedError);
+    assert.throws(() => snapshot.get(Buffer.from("k")), LevelDbClosedError);
+    await assert.rejects(level.first(everything, 1), LevelDbClosedError);
+    await assert.rejects(textOf(level), LevelDbClosedError);
     await assert.rejects(level.write([put("k", "1")], { sync: true }));
     await level.close();
   });

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { logIndex, newIncarnation } from "../../node/base/ids.ts";
-import { LevelClosedError, LevelDamagedError, type LevelHandle, type LevelReader } from "../../node/storage/disk.ts";
+import {
+  LevelDbClosedError,
+  LevelDbDamagedError,
+  type LevelDbHandle,
+  type LevelDbReader,
+} from "../../node/storage/disk.ts";
 import { baseKey } from "../../node/storage/entry-codec.ts";
 import { everything, key, put, there } from "./catalog-rows.ts";
 import { type SpyDisk, spyDisk, systemError } from "./spy-disk.ts";
@@ -16,7 +21,7 @@ const failed = { code: "storage-failed" };
 const noticed = new Error("Corruption: block checksum mismatch");
 
 /** Reads that end with this error. */
-function failing(error: Error): LevelReader {
+function failing(error: Error): LevelDbReader {
   return {
     get() {
       throw error;
@@ -33,7 +38,7 @@ interface Disturbed extends DiskPlace {
 }
 
 /** From now on, reads of the first log or catalog are answered so. */
-function disturb({ path, disk }: Disturbed, what: "log" | "catalog", reads: Partial<LevelReader>): void {
+function disturb({ path, disk }: Disturbed, what: "log" | "catalog", reads: Partial<LevelDbReader>): void {
   disk.reads = (level) => (level === layout(path)[what](1) ? reads : {});
 }
 
@@ -73,11 +78,11 @@ onEachDisk((newPlace) => {
   ] as const)
     test(`log failure: with its base row ${what} it begins anew, and promises are lost`, async () => {
       const { path, disk } = await filled();
-      const level: LevelHandle = await disk.openLevel(layout(path).log(1), memory);
+      const level: LevelDbHandle = await disk.openLevelDb(layout(path).log(1), memory);
       await level.write([{ key: baseKey, value }], { sync: true });
       await level.close();
       const { log, directory } = await use({ path, disk });
-      assert.equal(log.recovered.lostPromises, true);
+      assert.equal(log.recovered.lostAcks, true);
       assert.equal(log.recovered.lastIndex, 1);
       await directory.close();
     });
@@ -87,18 +92,18 @@ onEachDisk((newPlace) => {
       const place = await filled();
       disturb(place, "log", reads);
       const { log, directory } = await use(place);
-      assert.equal(log.recovered.lostPromises, true);
+      assert.equal(log.recovered.lostAcks, true);
       await directory.close();
     }
   });
 
   test("log failure: a start that is broken off is not called damage", async () => {
     const place = await filled();
-    const closed = new LevelClosedError("closed");
+    const closed = new LevelDbClosedError("closed");
     disturb(place, "log", { rows: failing(closed).rows });
     await assert.rejects(use(place), closed);
     disturb(place, "log", {});
-    await withStores(place, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+    await withStores(place, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
   });
 
   for (const what of ["log", "catalog"] as const)
@@ -118,7 +123,7 @@ onEachDisk((newPlace) => {
       await assert.rejects(use(place), { ...failed, message: /cannot be read now/ });
       place.disk.reads = () => ({});
       await withStores(place, async ({ log, catalog }) => {
-        assert.deepEqual([log.recovered.lostPromises, log.recovered.lastIndex], [false, 20]);
+        assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 20]);
         assert.equal(there(catalog).get(key("k1"))?.toString(), "4");
       });
     });
@@ -131,7 +136,7 @@ onEachDisk((newPlace) => {
     await assert.rejects(use({ path, disk }), failed);
     disk.before = () => undefined;
     const { log, catalog, directory } = await use({ path, disk });
-    assert.ok(catalog !== undefined && !log.recovered.lostPromises);
+    assert.ok(catalog !== undefined && !log.recovered.lostAcks);
     await directory.close();
   });
 
@@ -185,7 +190,7 @@ onEachDisk((newPlace) => {
     const { path, disk } = await filled();
     const { log, directory } = await use({ path, disk });
     disk.done.length = 0;
-    await log.promisesRefilled();
+    await log.markAcksRestored();
     assert.deepEqual(disk.done, []);
     await directory.close();
   });
@@ -203,8 +208,8 @@ onEachDisk((newPlace) => {
 
   test("catalog failure: a start that is broken off while it is read is not called damage", async () => {
     const place = await filled();
-    disturb(place, "catalog", failing(new LevelClosedError("closed")));
-    await assert.rejects(use(place), LevelClosedError);
+    disturb(place, "catalog", failing(new LevelDbClosedError("closed")));
+    await assert.rejects(use(place), LevelDbClosedError);
     disturb(place, "catalog", {});
     await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
@@ -215,7 +220,7 @@ onEachDisk((newPlace) => {
     const installer = await installCatalog();
     await installer.write([appliedRow(position(50, 2))]);
     disk.before = ({ operation }) => {
-      if (operation === "open-level") throw new LevelDamagedError("a table is damaged");
+      if (operation === "open-level") throw new LevelDbDamagedError("a table is damaged");
     };
     await assert.rejects(installer.complete(), failed);
     disk.before = () => undefined;
@@ -265,7 +270,7 @@ onEachDisk((newPlace) => {
       };
       await assert.rejects(openDirectory({ path, disk }), failed);
       disk.before = () => undefined;
-      await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostPromises, false));
+      await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
     }
   });
 

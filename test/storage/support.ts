@@ -59,7 +59,7 @@ export type Opening =
 
 export function openDirectory(opening: Opening): Promise<DataDirectory> {
   const { path, disk = systemDisk, nodeId = "n1", tuning } = typeof opening === "string" ? { path: opening } : opening;
-  return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, appliedOf, tuning });
+  return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, readApplied: appliedOf, tuning });
 }
 
 /** A directory in use, with its stores. */
@@ -72,16 +72,16 @@ export async function use(opening: Opening): Promise<InUse> {
   const directory = await openDirectory(opening);
   try {
     if (directory.identity === undefined) await directory.claim(newIncarnation());
-    if (directory.identity?.clusterId === undefined) await directory.found(founding, [appliedRow(base)], base);
+    if (directory.identity?.clusterId === undefined) await directory.bootstrap(founding, [appliedRow(base)], base);
     const stores = await directory.open();
     return {
       directory,
       log: stores.log,
       catalog: stores.catalog,
       installCatalog: () => stores.installCatalog(),
-      condemnCatalog: () => stores.condemnCatalog(),
-      giveUpCatalog: () => stores.giveUpCatalog(),
-      room: () => stores.room(),
+      markCatalogDamaged: () => stores.markCatalogDamaged(),
+      discardCatalog: () => stores.discardCatalog(),
+      space: () => stores.space(),
     };
   } catch (error) {
     await directory.close();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdir, rm, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { LevelDamagedError, type LevelHandle } from "../../node/storage/disk.ts";
+import { LevelDbDamagedError, type LevelDbHandle } from "../../node/storage/disk.ts";
 import { createDatabase, openDatabase } from "../../node/storage/system/level-database.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -34,12 +34,12 @@ async function until(clock: ManualClock, isSo: () => Promise<boolean> | boolean)
   }
 }
 
-function isDamaged(level: LevelHandle): boolean {
+function isDamaged(level: LevelDbHandle): boolean {
   try {
     level.get(key(1));
     return false;
   } catch (error) {
-    assert.ok(error instanceof LevelDamagedError);
+    assert.ok(error instanceof LevelDbDamagedError);
     return true;
   }
 }
@@ -58,7 +58,7 @@ test("LevelDB tables: those that were sound are read beside the work, and with o
   assert.equal(isDamaged(level), false, "it is open at once");
   await until(clock, () => isDamaged(level));
   await level.close();
-  await assert.rejects(openDatabase(folder, memory, clock), LevelDamagedError);
+  await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
 });
 
 test("LevelDB tables: while it is open nothing says that they are sound until all were read: who dies of one reads them first", async () => {
@@ -73,5 +73,5 @@ test("LevelDB tables: while it is open nothing says that they are sound until al
   const [rotten] = tables as [string];
   await flipByte(systemDisk, rotten, 2000);
   await utimes(rotten, 1, 1);
-  await assert.rejects(openDatabase(folder, memory, clock), LevelDamagedError);
+  await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
 });

@@ -19,7 +19,7 @@ async function written(): Promise<string> {
 
 async function assertWhole(path: string): Promise<void> {
   await withStores(path, async ({ log, catalog }) => {
-    assert.deepEqual([log.recovered.lostPromises, log.recovered.lastIndex], [false, 21]);
+    assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 21]);
     assert.equal(there(catalog).get(Buffer.from("k2"))?.toString(), "v");
   });
 }

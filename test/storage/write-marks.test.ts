@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LevelHandle } from "../../node/storage/disk.ts";
-import { markWrites } from "../../node/storage/write-marks.ts";
+import type { LevelDbHandle } from "../../node/storage/disk.ts";
+import { markerWrites } from "../../node/storage/write-marks.ts";
 import { key, put, there } from "./catalog-rows.ts";
 import { layout, withStores } from "./support.ts";
 import { simulatedPlace } from "./test-disks.ts";
@@ -21,7 +21,7 @@ test("write marks: only the latest 65,536 stay, and a catalog that lacks the fir
   const total = 66_000;
   await withStores({ path, disk }, async () => undefined);
   // What so many writes would leave; the last ten are made.
-  const marks = Array.from({ length: total - 12 }, (_, at) => markWrites(at + 2));
+  const marks = Array.from({ length: total - 12 }, (_, at) => markerWrites(at + 2));
   await behind((level) => level.write(marks.flat(), { sync: true }));
   await withStores({ path, disk }, async ({ catalog }) => {
     for (let turn = total - 10; turn < total; turn += 1) await there(catalog).write([], { sync: false });
@@ -39,8 +39,8 @@ test("write marks: only the latest 65,536 stay, and a catalog that lacks the fir
   await behind((level) => level.write([{ key: markOf(oldest), value: undefined }], { sync: true }));
   await withStores({ path, disk }, async ({ catalog }) => assert.equal(catalog, undefined));
 
-  async function behind(work: (level: LevelHandle) => Promise<void>): Promise<void> {
-    const level = await disk.openLevel(folder, memory);
+  async function behind(work: (level: LevelDbHandle) => Promise<void>): Promise<void> {
+    const level = await disk.openLevelDb(folder, memory);
     await work(level);
     await level.close();
   }
@@ -55,7 +55,7 @@ test("write marks: one that does not match its number, or has another length, co
     await withStores({ path, disk }, async ({ catalog }) => {
       for (let turn = 1; turn < 5; turn += 1) await there(catalog).write([put("k", `${turn}`)], { sync: true });
     });
-    const level = await disk.openLevel(layout(path).catalog(1), memory);
+    const level = await disk.openLevelDb(layout(path).catalog(1), memory);
     await level.write([{ key: mark, value }], { sync: true });
     await level.close();
     await withStores({ path, disk }, async ({ catalog }) => assert.equal(catalog, undefined));

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { type Dispatcher, request } from "undici";
-import { basic, type Credentials } from "../../cli/local/cluster-api.ts";
+import { basicAuth, type Credentials } from "../../cli/local/cluster-api.ts";
 import { hangsMs } from "./cluster-options.ts";
 
 /** A record as it travels (contract, "Depositing"). */
@@ -188,7 +188,7 @@ export class ApiClient {
     try {
       const answer = await request(`${this.#locate(node)}${path}`, {
         method,
-        headers: { authorization: basic(this.credentials), ...options.headers },
+        headers: { authorization: basicAuth(this.credentials), ...options.headers },
         body:
           options.body instanceof Object && Symbol.asyncIterator in options.body
             ? Readable.from(options.body, { objectMode: false })

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type SuiteContext, type TestContext } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import {
@@ -19,16 +19,16 @@ import {
 import { silentLogger } from "../../node/base/logger.ts";
 import { createMetrics, type Metrics } from "../../node/base/metrics.ts";
 import type { RepairSettings } from "../../node/base/settings.ts";
-import { type FileTerms, termsOf } from "../../node/catalog/file-terms.ts";
+import { type FileMetadata, pickMetadata } from "../../node/catalog/file-terms.ts";
 import { currentLevel } from "../../node/catalog/level.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readMember, readReplica } from "../../node/catalog/tables.ts";
-import type { Address, FileRecord, MemberFacts } from "../../node/catalog/types.ts";
+import type { Address, FileRecord, MemberInfo } from "../../node/catalog/types.ts";
 import type { Gossip } from "../../node/consensus/types.ts";
-import { createDepot } from "../../node/depot/depot.ts";
+import { createService } from "../../node/depot/depot.ts";
 import type { Grant } from "../../node/depot/grant.ts";
 import { SealedSecrets } from "../../node/depot/sealed-secrets.ts";
-import type { DepositAnswer, DepositRequest, RunningDepot } from "../../node/depot/types.ts";
+import type { DepositRequest, DepositResult, RunningService } from "../../node/depot/types.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import type { NodeStatus } from "../../node/peers/status.ts";
 import { openBlobStore } from "../../node/storage/blobs/blob-store.ts";
@@ -36,7 +36,7 @@ import type { StorageDisk } from "../../node/storage/disk.ts";
 import type { LocalHolder, LostReplica } from "../../node/storage/holder.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { BlobStore, StoredBlob } from "../../node/storage/types.ts";
-import { UploadFiles } from "../../node/storage/uploads/upload-files.ts";
+import { UploadStore } from "../../node/storage/uploads/upload-files.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import { ClientTraffic } from "../../node/upkeep/client-traffic.ts";
 import { BlobHolder } from "../../node/upkeep/disk/blob-holder.ts";
@@ -59,13 +59,13 @@ export interface DepotNode {
   readonly replication: InProcessReplication;
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
-  readonly depot: RunningDepot;
+  readonly service: RunningService;
   readonly metrics: Metrics;
 }
 
 /** What a test says of a deposit; the rest has defaults. */
-export type TestDeposit = FileTerms &
-  Partial<Omit<DepositRequest, "name" | "body" | "terms">> & { readonly body?: AsyncIterable<Uint8Array> };
+export type TestDeposit = FileMetadata &
+  Partial<Omit<DepositRequest, "name" | "body" | "metadata">> & { readonly body?: AsyncIterable<Uint8Array> };
 
 /** Several nodes in one process, with one client registered. */
 export class DepotCluster implements Wire {
@@ -100,7 +100,7 @@ export class DepotCluster implements Wire {
     if (t !== undefined && "after" in t) t.after(stop);
     else after(stop);
     for (const member of cluster.#log.founding.members) cluster.nodes.push(await cluster.#startNode(member.id));
-    const { client, secret } = await cluster.node(0).depot.registerClient("tests");
+    const { client, secret } = await cluster.node(0).service.registerClient("tests");
     cluster.client = client.clientId;
     cluster.secret = secret;
     return cluster;
@@ -111,7 +111,7 @@ export class DepotCluster implements Wire {
   private constructor(folder: string, options: DepotClusterOptions) {
     const { clusterSecret: secret, otherClusterSecret: otherSecret } = options;
     this.#sealedSecrets =
-      secret === undefined ? undefined : new SealedSecrets({ secret, otherSecret, chance: systemChance });
+      secret === undefined ? undefined : new SealedSecrets({ secret, otherSecret, random: systemRandom });
     this.#folder = folder;
     this.#options = options;
     this.#nodeClock = options.clock ?? this.clock;
@@ -130,9 +130,9 @@ export class DepotCluster implements Wire {
   }
 
   async #stop(): Promise<void> {
-    for (const { depot, holder, blobs } of this.nodes) {
+    for (const { service, holder, blobs } of this.nodes) {
       await holder.close();
-      await depot.close();
+      await service.close();
       await blobs.close();
     }
     await rm(this.#folder, { recursive: true });
@@ -160,27 +160,27 @@ export class DepotCluster implements Wire {
   uploads(id: NodeId): UploadHolder {
     const node = this.nodes.find((each) => each.id === id);
     assert.ok(node, `no node ${id}`);
-    return node.depot.ownUploads;
+    return node.service.localUploads;
   }
   /** Uploads on any node, as the door of node `at` has them. */
   uploadsAt(at: number): UploadHolder {
-    const { depot, replication } = this.node(at);
-    return byClientId(depot, replication.catalog);
+    const { service, replication } = this.node(at);
+    return byClientId(service, replication.catalog);
   }
   prove: Wire["prove"] = (id, blobs, signal) => {
     const node = this.nodes.find((each) => each.id === id);
     assert.ok(node, `no node ${id}`);
-    return node.depot.prove(blobs, signal);
+    return node.service.prove(blobs, signal);
   };
   reportLost(id: NodeId, lost: LostReplica): void {
-    this.nodes.find((each) => each.id === id)?.depot.reportLost(lost);
+    this.nodes.find((each) => each.id === id)?.service.reportLost(lost);
   }
   /** Another replica count for a file, asked for at the first node. */
   recount(name: string, replicas: number): Promise<FileRecord> {
-    return this.node(0).depot.edit({
+    return this.node(0).service.edit({
       grant: this.grant,
       name: parseFileName(name),
-      terms: { replicas },
+      metadata: { replicas },
       preconditions: noPreconditions,
     });
   }
@@ -190,7 +190,7 @@ export class DepotCluster implements Wire {
     for (const { id: node, blobs, replication } of this.nodes) {
       if (!holders.some((holder) => holder.node === node)) continue;
       if (!keepsBytes) await blobs.remove([blobId]);
-      const from = { node, life: replication.life, position: nextPosition() };
+      const from = { node, life: replication.epoch, position: nextPosition() };
       await replication.propose({ type: "report-replicas", ...from, reports: [{ type: "lost", blobId }] });
     }
   }
@@ -216,32 +216,32 @@ export class DepotCluster implements Wire {
   }
 
   /** Deposits through node `at`. */
-  deposit(at: number, name: string, bytes: Uint8Array, more: TestDeposit = {}): Promise<DepositAnswer> {
-    return this.node(at).depot.deposit({
+  deposit(at: number, name: string, bytes: Uint8Array, more: TestDeposit = {}): Promise<DepositResult> {
+    return this.node(at).service.deposit({
       grant: this.grant,
       name: parseFileName(name),
       body: chunksOf(bytes),
       declaredBytes: bytes.length,
       declaredSha256: undefined,
-      terms: termsOf(more),
+      metadata: pickMetadata(more),
       preconditions: noPreconditions,
-      bodyAwaited: false,
-      wantBody: () => undefined,
+      expectsContinue: false,
+      requestBody: () => undefined,
       ...more,
     });
   }
 
   /** Reads a file whole through node `at`. */
   async retrieve(at: number, name: string, range?: { readonly start: number; readonly end: number }): Promise<Buffer> {
-    const retrieval = await this.node(at).depot.retrieve(this.grant, parseFileName(name));
+    const retrieval = await this.node(at).service.retrieve(this.grant, parseFileName(name));
     const whole = { start: 0, end: retrieval.record.blob.sizeBytes };
-    const atHand = retrieval.atHand(range ?? whole);
+    const atHand = retrieval.readCached(range ?? whole);
     if (atHand !== undefined) return Buffer.from(atHand);
     return collect(retrieval.read(range ?? whole, new AbortController().signal));
   }
 
   record(at: number, name: string): Promise<FileRecord> {
-    return this.node(at).depot.record(this.grant, parseFileName(name));
+    return this.node(at).service.record(this.grant, parseFileName(name));
   }
 
   /** Every blob on the disk of node `at`. */
@@ -324,7 +324,7 @@ export class DepotCluster implements Wire {
       clock,
       logger,
     });
-    const depot = createDepot({
+    const service = createService({
       self: id,
       replication,
       holder: watchedHolder(id, holder, this),
@@ -332,7 +332,7 @@ export class DepotCluster implements Wire {
       gossip: this.#gossip(),
       clock,
       clients: new ClientTraffic(clock),
-      chance: systemChance,
+      random: systemRandom,
       logger,
       defaultReplicas: 2,
       keepFormerMs: this.#options.keepFormerMs ?? 0,
@@ -345,18 +345,18 @@ export class DepotCluster implements Wire {
       },
       repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 64, ...this.#options.repair },
       keeping: { collectEveryMs: 60_000 },
-      recentBytes: this.#options.recentBytes ?? 0,
+      blobCacheBytes: this.#options.recentBytes ?? 0,
       metrics,
-      frozenCatalog: async () => replication.catalog.snapshot(),
-      uploadFiles: await UploadFiles.open({ dataDir, disk, logger }),
+      snapshotCatalog: async () => replication.catalog.snapshot(),
+      uploadFiles: await UploadStore.open({ dataDir, disk, logger }),
       sealedSecrets: this.#sealedSecrets,
       onDiskCompared: this.#options.isRestored ? () => void this.told.delete(id) : undefined,
-      scrubRecord: { found: undefined, save: async () => undefined },
+      scrubRecord: { saved: undefined, save: async () => undefined },
       freeBytes,
       onFatal,
     });
-    if (this.#options.reconciling) depot.start();
-    return { id, dataDir, replication, blobs, holder, depot, metrics };
+    if (this.#options.reconciling) service.start();
+    return { id, dataDir, replication, blobs, holder, service, metrics };
   }
 
   #freeOn(node: NodeId): number {
@@ -436,7 +436,7 @@ export function nodeId(text: string): NodeId {
   return id;
 }
 
-function member(id: NodeId, at: number): Omit<MemberFacts, "zone"> {
+function member(id: NodeId, at: number): Omit<MemberInfo, "zone"> {
   return {
     id,
     incarnation: newIncarnation(),

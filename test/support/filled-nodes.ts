@@ -19,8 +19,8 @@ import { silentLogger } from "../../node/base/logger.ts";
 import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply.ts";
 import { encodeProposal } from "../../node/catalog/codec.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
-import type { Command, MemberFacts } from "../../node/catalog/types.ts";
-import { foundingOf } from "../../node/consensus/founding.ts";
+import type { Command, MemberInfo } from "../../node/catalog/types.ts";
+import { createFounding } from "../../node/consensus/founding.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
@@ -36,7 +36,7 @@ export const logEntries = 10_000;
 
 export interface Filling {
   readonly clusterName: string;
-  readonly members: readonly Omit<MemberFacts, "incarnation">[];
+  readonly members: readonly Omit<MemberInfo, "incarnation">[];
   /** Where the nodes that are to be filled have their directories; others are only members. */
   readonly folders: ReadonlyMap<NodeId, string>;
   /** Whose files they are. */
@@ -72,7 +72,7 @@ export function openNode(path: string, nodeId: NodeId): Promise<DataDirectory> {
     nodeId,
     disk: systemDisk,
     logger: silentLogger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
+    readApplied: (catalog) => readMeta(catalog).applied,
   });
 }
 
@@ -90,7 +90,7 @@ export async function fillNodes({
   replicas,
   withBytes,
 }: Filling): Promise<readonly DataDirectory[]> {
-  const founding = foundingOf(
+  const founding = createFounding(
     clusterName,
     members.map((member) => ({ ...member, incarnation: newIncarnation() })),
   );
@@ -102,7 +102,7 @@ export async function fillNodes({
     if (folder === undefined) continue;
     const directory = await openNode(folder, id);
     await directory.claim(incarnation);
-    await directory.found(founding, first.writes, first.meta.applied);
+    await directory.bootstrap(founding, first.writes, first.meta.applied);
     const { catalog, log } = await directory.open();
     if (catalog === undefined) throw new Error(`${folder} has no catalog`);
     if (withBytes) replicasOf.set(id, new ReplicasPutThere(folder));
@@ -172,7 +172,7 @@ function entryOf(index: number, command: Command): Entry {
 /** The command at an index: a client after `founded`, and then its deposits. */
 function commandsOf(
   { clientId: owner, secret }: Credentials,
-  members: readonly MemberFacts[],
+  members: readonly MemberInfo[],
   replicas: ReplicaCount,
   founded: LogIndex,
 ): (index: number) => Command {

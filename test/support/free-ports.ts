@@ -1,5 +1,5 @@
 import { createServer } from "node:net";
-import { isFree } from "../../cli/local/cluster-file.ts";
+import { isPortFree } from "../../cli/local/cluster-file.ts";
 
 // Below 32,768, where Linux begins to take the local ends of outgoing connections: a node that is started again finds its
 // port free, because no process was given it meanwhile.
@@ -19,7 +19,7 @@ export async function freePorts(count: number): Promise<number[]> {
   while (ports.length < count) {
     const port = free.shift();
     if (port === undefined) free = await takeBlock();
-    else if (await isFree("127.0.0.1", port)) ports.push(port);
+    else if (await isPortFree("127.0.0.1", port)) ports.push(port);
   }
   return ports;
 }

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import type { ClientId, Sha256 } from "../../node/base/ids.ts";
 import { clientKey, keyText } from "../../node/catalog/keys.ts";
 import { encodeClient } from "../../node/catalog/row-codec.ts";
-import type { SecretMark } from "../../node/catalog/secret-mark.ts";
+import type { SecretFingerprint } from "../../node/catalog/secret-mark.ts";
 import type { CatalogView, ClientRecord } from "../../node/catalog/types.ts";
 import { Grant } from "../../node/depot/grant.ts";
-import type { Depot } from "../../node/depot/types.ts";
+import type { Service } from "../../node/depot/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
 /** What a client may do, as of a request that another node has authenticated; without `provenBy` the log checks no secret. */
-export function grantOf(catalog: CatalogView, clientId: ClientId, provenBy?: SecretMark): Grant {
-  const grant = Grant.passedOn(catalog, clientId, provenBy);
+export function grantOf(catalog: CatalogView, clientId: ClientId, provenBy?: SecretFingerprint): Grant {
+  const grant = Grant.forwarded(catalog, clientId, provenBy);
   assert.ok(grant, `no client ${clientId}`);
   return grant;
 }
@@ -29,11 +29,11 @@ export function catalogWith(client: ClientRecord): CatalogView {
 }
 
 /** What a door does with uploads, asked for by the client's id. */
-export function byClientId({ uploads }: Pick<Depot, "uploads">, catalog: CatalogView): UploadHolder {
-  const by = (clientId: ClientId, provenBy?: SecretMark) => grantOf(catalog, clientId, provenBy);
+export function byClientId({ uploads }: Pick<Service, "uploads">, catalog: CatalogView): UploadHolder {
+  const by = (clientId: ClientId, provenBy?: SecretFingerprint) => grantOf(catalog, clientId, provenBy);
   return {
     create: async (facts, left, provenBy) => uploads.create(by(facts.clientId, provenBy), facts, left),
-    look: async ({ clientId, uploadId }) => uploads.look(by(clientId), uploadId),
+    status: async ({ clientId, uploadId }) => uploads.status(by(clientId), uploadId),
     append: async ({ clientId, uploadId }, part) => uploads.append(by(clientId, part.provenBy), uploadId, part),
     remove: async ({ clientId, uploadId }) => uploads.remove(by(clientId), uploadId),
   };

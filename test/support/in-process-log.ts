@@ -6,9 +6,9 @@ import { encodeProposal } from "../../node/catalog/codec.ts";
 import { readMembers } from "../../node/catalog/tables.ts";
 import type { CatalogTotals, Command, Founding, MemberRecord, Outcome, TaskRow } from "../../node/catalog/types.ts";
 import { FileWatch } from "../../node/consensus/file-watch.ts";
-import { OwnStart } from "../../node/consensus/own-start.ts";
-import type { Order, Replication, Settled } from "../../node/consensus/types.ts";
-import { expected } from "../../node/depot/propose.ts";
+import { StartCounter } from "../../node/consensus/own-start.ts";
+import type { ProposalRequest, ProposalResult, Replication } from "../../node/consensus/types.ts";
+import { asExpectedError } from "../../node/depot/propose.ts";
 import type { Configuration, Entry, RaftStatus } from "../../node/raft/types.ts";
 import { MapCatalog } from "./map-catalog.ts";
 import { nextPosition } from "./report-positions.ts";
@@ -64,8 +64,8 @@ export class InProcessReplication implements Replication {
     this.catchUp();
   }
 
-  async propose({ asker: { id = newCommandId(), hasLeft } = {}, ...command }: Order): Promise<Outcome> {
-    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+  async propose({ requester: { id = newCommandId(), isAborted } = {}, ...command }: ProposalRequest): Promise<Outcome> {
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     this.proposed.push(command);
     return this.interfere(command, () => {
       this.#requireQuorum();
@@ -77,8 +77,8 @@ export class InProcessReplication implements Replication {
     });
   }
 
-  proposeAll(orders: readonly Order[]): Promise<readonly Settled[]> {
-    return Promise.all(orders.map((order) => this.propose(order).catch(expected)));
+  proposeAll(orders: readonly ProposalRequest[]): Promise<readonly ProposalResult[]> {
+    return Promise.all(orders.map((order) => this.propose(order).catch(asExpectedError)));
   }
 
   async barrier(): Promise<void> {
@@ -96,8 +96,8 @@ export class InProcessReplication implements Replication {
       this.#catalog.write(writes);
       this.#meta = meta;
       for (const { id: decided, outcome } of results) this.#outcomes.set(decided, outcome);
-      if (members !== undefined || configured) this.#groupListeners.tell();
-      this.files.changed(fileRows);
+      if (members !== undefined || configured) this.#groupListeners.emit();
+      this.files.notify(fileRows);
       const own = tasks.filter(({ node }) => node === this.#self);
       if (own.length > 0) for (const listener of this.#listeners) listener(own);
     }
@@ -110,8 +110,8 @@ export class InProcessReplication implements Replication {
     return this.#meta.applied.index;
   }
   caughtUp: Promise<void> = Promise.resolve();
-  readonly ownStart = new OwnStart(nextPosition(), async () => undefined);
-  get life(): LogIndex {
+  readonly startCounter = new StartCounter(nextPosition(), async () => undefined);
+  get epoch(): LogIndex {
     const life = this.members().find(({ id }) => id === this.#self)?.life;
     if (life === undefined) throw new Error(`${this.#self} is no member`);
     return life;
@@ -128,13 +128,13 @@ export class InProcessReplication implements Replication {
   transferLeadership(to: NodeId): void {
     this.transfers.push(to);
   }
-  onGroupChange(listener: () => void): () => void {
+  onClusterChange(listener: () => void): () => void {
     return this.#groupListeners.add(listener);
   }
   /** Another node leads now, or none. */
   follow(leader: NodeId | undefined): void {
     this.#leader = leader;
-    this.#groupListeners.tell();
+    this.#groupListeners.emit();
   }
   raft(): RaftStatus {
     const { applied, configuration } = this.#meta;
@@ -146,18 +146,18 @@ export class InProcessReplication implements Replication {
       applied: applied.index,
       last: applied,
       configuration,
-      lostPromises: false,
+      lostAcks: false,
       progress: new Map(),
     };
   }
-  trouble(): string | undefined {
+  operatorAlert(): string | undefined {
     return undefined;
   }
 
   readiness() {
     return { ready: true, reasons: [] };
   }
-  onOwnTasks(listener: (rows: readonly TaskRow[]) => void): () => void {
+  onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

@@ -1,16 +1,16 @@
 import { unlessAborted } from "../../node/base/aborting.ts";
-import { sizeOfAll } from "../../node/base/chunks.ts";
+import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import type { BlobId, NodeId, Staged } from "../../node/base/ids.ts";
-import type { Address, BlobFacts } from "../../node/catalog/types.ts";
+import type { Address, BlobInfo } from "../../node/catalog/types.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import { reportLoss } from "../../node/peers/serving.ts";
 import type { BlobRead, PeerClient, SnapshotChunk } from "../../node/peers/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/holder.ts";
 import type { SmallBlob } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
-import type { OwnReplicas } from "../../node/upkeep/own-replicas.ts";
-import type { OwnDisk } from "../../node/upkeep/types.ts";
+import type { ReplicaMaintenance } from "../../node/upkeep/own-replicas.ts";
+import type { LocalDisk } from "../../node/upkeep/types.ts";
 
 /** One step on the way to a holder, its own node's too; `bytes` is how many went through this sink or read before. */
 export interface HolderCall {
@@ -35,7 +35,7 @@ export interface HolderCall {
 export interface Wire {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
-  prove: (node: NodeId, ...asked: Parameters<OwnReplicas["prove"]>) => ReturnType<OwnReplicas["prove"]>;
+  prove: (node: NodeId, ...asked: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
   /** Tells a node what a peer's read found wrong there. */
   reportLost(node: NodeId, lost: LostReplica): void;
   isDown(node: NodeId): boolean;
@@ -77,7 +77,7 @@ export class InProcessPeers implements PeerClient {
     return breaking(this.#read(from, blobId, range), range.start, from, this.#wire);
   }
 
-  async *readBlobs(from: NodeId, blobs: readonly BlobFacts[]): AsyncGenerator<BlobRead> {
+  async *readBlobs(from: NodeId, blobs: readonly BlobInfo[]): AsyncGenerator<BlobRead> {
     for (const { blobId, sizeBytes } of blobs) {
       await this.#pass("read", from);
       const pieces: Uint8Array[] = [];
@@ -93,18 +93,18 @@ export class InProcessPeers implements PeerClient {
     }
   }
 
-  async prove(on: NodeId, blobs: readonly BlobFacts[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
+  async verify(on: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
     await this.#pass("prove", on);
     // As over a real wire, whoever gives up waits for nothing that the other node is still at.
     return unlessAborted(signal, this.#wire.prove(on, blobs, signal));
   }
 
-  async askToPull(on: NodeId, from: NodeId, facts: BlobFacts): Promise<Staged> {
+  async requestPull(on: NodeId, from: NodeId, facts: BlobInfo): Promise<Staged> {
     await this.#pass("pull", on);
     return this.#wire.holder(on).pull(from, facts);
   }
 
-  async askToCopy(on: NodeId, source: BlobId, facts: BlobFacts): Promise<Staged> {
+  async requestCopy(on: NodeId, source: BlobId, facts: BlobInfo): Promise<Staged> {
     await this.#pass("copy", on);
     return this.#wire.holder(on).copy(source, facts);
   }
@@ -126,7 +126,7 @@ export class InProcessPeers implements PeerClient {
     };
     return {
       create: (facts, left) => ask((uploads) => uploads.create(facts, left)),
-      look: (key) => ask((uploads) => uploads.look(key)),
+      status: (key) => ask((uploads) => uploads.status(key)),
       append: (key, part) => ask((uploads) => uploads.append(key, part)),
       remove: (key) => ask((uploads) => uploads.remove(key)),
     };
@@ -138,7 +138,7 @@ export class InProcessPeers implements PeerClient {
   snapshotChunk(): Promise<SnapshotChunk> {
     throw new Error("not part of these tests");
   }
-  giveUp(): void {}
+  abortCalls(): void {}
   async close(): Promise<void> {}
 
   /** As the peer port does it: the node that has the replica is told what is wrong with it. */
@@ -162,7 +162,7 @@ export class InProcessPeers implements PeerClient {
 }
 
 /** A node's own holder, with the same interference as between nodes. */
-export function watchedHolder(self: NodeId, holder: OwnDisk, wire: Wire): OwnDisk {
+export function watchedHolder(self: NodeId, holder: LocalDisk, wire: Wire): LocalDisk {
   const pass = (type: HolderCall["type"]) => wire.before({ type, from: self, to: self, bytes: 0 });
   return {
     async openSink(...blob) {
@@ -198,7 +198,7 @@ export function watchedHolder(self: NodeId, holder: OwnDisk, wire: Wire): OwnDis
     get lastStaged() {
       return holder.lastStaged;
     },
-    lowestAwaited: (isNamed) => holder.lowestAwaited(isNamed),
+    lowestUncommitted: (isNamed) => holder.lowestUncommitted(isNamed),
     collect: (blobIds, upTo) => holder.collect(blobIds, upTo),
     reserve: (bytes) => holder.reserve(bytes),
   };
@@ -225,7 +225,7 @@ function watchedSink(sink: BlobSink, from: NodeId, wire: Wire): BlobSink {
     async write(chunks) {
       await pass("write");
       await sink.write(chunks);
-      bytes += sizeOfAll(chunks);
+      bytes += totalLength(chunks);
     },
     async commit(...facts) {
       await pass("commit");

@@ -19,7 +19,7 @@ export class ManualClock implements Clock {
     return () => this.#timers.delete(timer);
   }
 
-  soon(task: () => void): void {
+  defer(task: () => void): void {
     setImmediate(task);
   }
 

@@ -36,7 +36,7 @@ export class MapCatalog implements CatalogReader {
 
   write(writes: readonly Write[]): void {
     for (const { key, value } of writes) {
-      this.commands.written(key, value);
+      this.commands.onWrite(key, value);
       if (value === undefined) this.#rows.delete(keyText(key));
       else this.#rows.set(keyText(key), { key, value });
     }

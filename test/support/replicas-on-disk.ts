@@ -10,7 +10,7 @@ import {
   blobRecordBytes,
   encodeSegmentHeader,
   firstRecordAt,
-  spotOf,
+  recordLocation,
 } from "../../node/storage/blobs/segment-format.ts";
 import { layoutOf } from "../../node/storage/layout.ts";
 import type { StoredBlob } from "../../node/storage/types.ts";
@@ -206,7 +206,7 @@ export class ReplicasPutThere {
 
   put(blob: StoredBlob, bytes: Uint8Array): void {
     const record = Buffer.alloc(blobRecordBytes(blob.sizeBytes));
-    writeRecord(record, blob, bytes, spotOf(this.#salt, this.#end));
+    writeRecord(record, blob, bytes, recordLocation(this.#salt, this.#end));
     this.#end += record.length;
     this.#records.push(record);
     this.#recordBytes += record.length;

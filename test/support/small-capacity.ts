@@ -8,7 +8,7 @@ const { disk } = systemEnvironment;
 Object.assign(systemEnvironment, {
   disk: {
     ...disk,
-    room: async (path: string) => ({
+    space: async (path: string) => ({
       freeBytes: Math.max(0, capacityBytes - (await replicaBytesIn(path))),
       totalBytes: capacityBytes,
     }),

@@ -31,8 +31,8 @@ export class SteadyClock implements Clock {
     return () => this.#timers.delete(timer);
   }
 
-  soon(task: () => void): void {
-    systemClock.soon(task);
+  defer(task: () => void): void {
+    systemClock.defer(task);
   }
 
   #tick(): void {

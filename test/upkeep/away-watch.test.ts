@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, newIncarnation, staged } from "../../node/base/ids.ts";
 import type { MemberRecord } from "../../node/catalog/types.ts";
-import { AwayWatch } from "../../node/upkeep/leader/away-watch.ts";
+import { AwayDetector } from "../../node/upkeep/leader/away-watch.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
 const graceMs = 5000;
@@ -16,14 +16,14 @@ function record(id: NodeId, away = false): MemberRecord {
 /** n1 leads and looks every 250 ms; `alive` are heard of. */
 class Watched {
   readonly alive = new Set<NodeId>([n2, n3]);
-  readonly watch = new AwayWatch({ self: n1, graceMs });
+  readonly watch = new AwayDetector({ self: n1, graceMs });
   members = [record(n1), record(n2), record(n3)];
   nowMs = 1000;
   term = 4;
 
   look(): readonly string[] {
     const at = { nowMs: this.nowMs, term: this.term };
-    const notes = this.watch.look(at, this.members, (node) => this.alive.has(node));
+    const notes = this.watch.check(at, this.members, (node) => this.alive.has(node));
     return notes.map(({ id, away }) => `${id} ${away ? "away" : "back"}`);
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, test } from "node:test";
-import { pause } from "../../node/base/aborting.ts";
+import { sleep } from "../../node/base/aborting.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type NodeId, newBlobId, type Sha256, staged } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
@@ -27,14 +27,14 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     hello: refuse,
     storeSmall: refuse,
     openSink: refuse,
-    askToPull: refuse,
-    askToCopy: refuse,
+    requestPull: refuse,
+    requestCopy: refuse,
     linkParts: refuse,
-    prove: refuse,
+    verify: refuse,
     discard: refuse,
     snapshotChunk: refuse,
     uploads: () => assert.fail("uploads are not asked for"),
-    giveUp: () => undefined,
+    abortCalls: () => undefined,
     close: async () => undefined,
     readBlob: serve,
     readBlobs: serveMany ?? (() => assert.fail("small ones are not asked for")),
@@ -57,10 +57,10 @@ function holder(options: Partial<BlobHolderOptions> = {}): BlobHolder {
   });
 }
 
-async function deposit(target: BlobHolder, { facts, bytes }: TestBlob) {
-  const sink = await target.openSink(facts.blobId, facts.sizeBytes);
+async function deposit(target: BlobHolder, { info, bytes }: TestBlob) {
+  const sink = await target.openSink(info.blobId, info.sizeBytes);
   await sink.write([bytes]);
-  return await sink.commit(facts);
+  return await sink.commit(info);
 }
 
 async function* cut(bytes: Buffer, chunkBytes = 64_000): AsyncGenerator<Uint8Array> {
@@ -81,20 +81,20 @@ describe("Local holder: sinks", () => {
   test("a committed sink gives the staged number of the stored blob", async () => {
     const blob = blobOf(200_000);
     const staged = await deposit(holder(), blob);
-    const [listed] = (await harness.store.list(undefined, 1000)).filter(({ blobId }) => blobId === blob.facts.blobId);
+    const [listed] = (await harness.store.list(undefined, 1000)).filter(({ blobId }) => blobId === blob.info.blobId);
     assert.equal(listed?.staged, staged);
   });
 
   test("wrong facts, or abort at any time, keep nothing", async () => {
     const blob = blobOf(1000);
-    const wrong = await holder().openSink(blob.facts.blobId, undefined);
+    const wrong = await holder().openSink(blob.info.blobId, undefined);
     await wrong.write([blob.bytes]);
-    await rejectsWith("digest-mismatch", wrong.commit({ ...blob.facts, sha256: "0".repeat(64) as Sha256 }));
+    await rejectsWith("digest-mismatch", wrong.commit({ ...blob.info, sha256: "0".repeat(64) as Sha256 }));
     await wrong.abort();
-    const given = await holder().openSink(blob.facts.blobId, undefined);
+    const given = await holder().openSink(blob.info.blobId, undefined);
     await Promise.all([given.write([blob.bytes]), given.abort()]);
     await given.abort();
-    await rejectsWith("blob-not-found", harness.store.open(blob.facts.blobId));
+    await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
     assert.equal(await harness.stagesOnDisk(), 0);
   });
 });
@@ -147,7 +147,7 @@ describe("Local holder: small blobs", () => {
     const calls = Array.from({ length: 20 }, (_, at) => [blobOf(at), { ...blobOf(5), bytes: Buffer.alloc(5) }]);
     const results = await Promise.all(calls.map((call) => target.storeSmall(call)));
     for (const [at, [kept, refused]] of results.entries()) {
-      assert.equal((kept as StoredBlob).blobId, calls[at]?.[0]?.facts.blobId);
+      assert.equal((kept as StoredBlob).blobId, calls[at]?.[0]?.info.blobId);
       assert.deepEqual(refused, { failed: "digest-mismatch" });
     }
   });
@@ -172,10 +172,10 @@ describe("Local holder: reading", () => {
     await deposit(holder(), blob);
     const openBefore = openFilesBelow(harness.dataDir);
     const chunks: Uint8Array[] = [];
-    for await (const chunk of await holder().read(blob.facts.blobId, { start: 7, end: 400_000 })) chunks.push(chunk);
+    for await (const chunk of await holder().read(blob.info.blobId, { start: 7, end: 400_000 })) chunks.push(chunk);
     assert.ok(Buffer.concat(chunks).equals(blob.bytes.subarray(7, 400_000)));
     await rejectsWith("blob-not-found", holder().read(newBlobId(), { start: 0, end: 1 }));
-    await rejectsWith("range-not-satisfiable", holder().read(blob.facts.blobId, { start: 0, end: 500_001 }));
+    await rejectsWith("range-not-satisfiable", holder().read(blob.info.blobId, { start: 0, end: 500_001 }));
     assert.equal(openFilesBelow(harness.dataDir), openBefore);
   });
 });
@@ -188,7 +188,7 @@ describe("Local holder: pulling", () => {
   function serving(blob: TestBlob) {
     const asked: { start: number; end: number }[] = [];
     const peers = peersThatServe(async (from, blobId, range) => {
-      assert.deepEqual([from, blobId], [peer, blob.facts.blobId]);
+      assert.deepEqual([from, blobId], [peer, blob.info.blobId]);
       asked.push(range);
       return cut(blob.bytes);
     });
@@ -198,10 +198,10 @@ describe("Local holder: pulling", () => {
   test("a blob is copied whole; pulls of the same blob at once share one copy", async () => {
     const blob = blobOf(largeBytes);
     const { asked, target } = serving(blob);
-    const [first, second] = await Promise.all([target.pull(peer, blob.facts), target.pull(peer, blob.facts)]);
+    const [first, second] = await Promise.all([target.pull(peer, blob.info), target.pull(peer, blob.info)]);
     assert.equal(first, second);
     assert.deepEqual(asked, [{ start: 0, end: largeBytes }]);
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("small ones are copied with one read, and one that is here damaged is replaced by it", async () => {
@@ -212,26 +212,26 @@ describe("Local holder: pulling", () => {
       async function* (_from, wanted) {
         asked.push(wanted.length);
         for (const { blobId } of wanted) {
-          yield { bytes: blobs.find(({ facts }) => facts.blobId === blobId)?.bytes ?? Buffer.alloc(0) };
+          yield { bytes: blobs.find(({ info }) => info.blobId === blobId)?.bytes ?? Buffer.alloc(0) };
         }
       },
     );
     const target = holder({ peers });
     const whole = blobOf(500);
     const [staged, damaged] = [await deposit(target, whole), await deposit(target, blobs[2] as TestBlob)];
-    await harness.damage((blobs[2] as TestBlob).facts.blobId, "bytes");
-    const all = await Promise.all([...blobs, whole].map(({ facts }) => target.pull(peer, facts)));
+    await harness.damage((blobs[2] as TestBlob).info.blobId, "bytes");
+    const all = await Promise.all([...blobs, whole].map(({ info }) => target.pull(peer, info)));
     assert.deepEqual(asked, [5]);
     assert.equal(all[5], staged);
     assert.ok((all[2] ?? 0) > damaged);
-    for (const { facts, bytes } of blobs) assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
 
   test("a blob that is here already is not copied again", async () => {
     const blob = blobOf(largeBytes);
     const { asked, target } = serving(blob);
     const staged = await deposit(target, blob);
-    assert.equal(await target.pull(peer, blob.facts), staged);
+    assert.equal(await target.pull(peer, blob.info), staged);
     assert.deepEqual(asked, []);
   });
 
@@ -240,10 +240,10 @@ describe("Local holder: pulling", () => {
     const staged = await deposit(holder(), blob);
     const peers = peersThatServe(async () => cut(blob.bytes));
     const fenced = holder({ peers, collectionFence: () => staged });
-    const anew = await fenced.pull(peer, blob.facts);
+    const anew = await fenced.pull(peer, blob.info);
     assert.ok(anew > staged);
-    assert.equal((await fenced.collect([blob.facts.blobId], staged)).files, 0);
-    assert.equal(await fenced.pull(peer, blob.facts), anew);
+    assert.equal((await fenced.collect([blob.info.blobId], staged)).files, 0);
+    assert.equal(await fenced.pull(peer, blob.info), anew);
   });
 
   test("a blob that another request is storing is not called here before it is durable", async () => {
@@ -253,16 +253,16 @@ describe("Local holder: pulling", () => {
     const mayEnd = Promise.withResolvers<void>();
     const ended: string[] = [];
     disk.before = async ({ operation, path }) => {
-      if (operation !== "sync-directory" || !path.endsWith(blob.facts.blobId.slice(0, 2))) return;
+      if (operation !== "sync-directory" || !path.endsWith(blob.info.blobId.slice(0, 2))) return;
       renamed.resolve();
       await mayEnd.promise;
       ended.push("synced");
     };
     const storing = target.storeSmall([blob]);
     await renamed.promise;
-    const pulling = target.pull(peer, blob.facts).then(() => ended.push("pulled"));
-    await readBack(harness.store, blob.facts.blobId); // it can be read already
-    await readBack(harness.store, blob.facts.blobId);
+    const pulling = target.pull(peer, blob.info).then(() => ended.push("pulled"));
+    await readBack(harness.store, blob.info.blobId); // it can be read already
+    await readBack(harness.store, blob.info.blobId);
     mayEnd.resolve();
     await Promise.all([storing, pulling]);
     assert.deepEqual(ended, ["synced", "pulled"]);
@@ -274,17 +274,17 @@ describe("Local holder: pulling", () => {
     await deposit(target, blob);
     const [opened, deleted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     disk.before = async ({ operation, path }) => {
-      if (operation !== "read" || !path.endsWith(blob.facts.blobId)) return;
+      if (operation !== "read" || !path.endsWith(blob.info.blobId)) return;
       opened.resolve();
       await deleted.promise;
     };
-    const pulling = target.pull(peer, blob.facts);
+    const pulling = target.pull(peer, blob.info);
     await opened.promise;
-    await target.discard([blob.facts.blobId]);
+    await target.discard([blob.info.blobId]);
     deleted.resolve();
     await pulling;
     assert.equal(asked.length, 1);
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   for (const where of ["header", "bytes", "table"] as const)
@@ -292,10 +292,10 @@ describe("Local holder: pulling", () => {
       const blob = blobOf(largeBytes);
       const { asked, target } = serving(blob);
       const damaged = await deposit(target, blob);
-      await harness.damage(blob.facts.blobId, where);
-      assert.ok((await target.pull(peer, blob.facts)) > damaged);
+      await harness.damage(blob.info.blobId, where);
+      assert.ok((await target.pull(peer, blob.info)) > damaged);
       assert.equal(asked.length, 1);
-      assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+      assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
     });
 
   for (const sizeBytes of [57, largeBytes]) {
@@ -304,19 +304,19 @@ describe("Local holder: pulling", () => {
         const blob = blobOf(sizeBytes);
         const target = holder();
         const damaged = await deposit(target, blob);
-        await harness.damage(blob.facts.blobId, where);
-        assert.ok((await target.pull(self, blob.facts)) > damaged);
-        assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+        await harness.damage(blob.info.blobId, where);
+        assert.ok((await target.pull(self, blob.info)) > damaged);
+        assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
       });
 
     test(`${sizeBytes} wrong bytes get no new checksums, and none that are not there`, async () => {
       const blob = blobOf(sizeBytes);
       const target = holder();
-      await rejectsWith("blob-not-found", target.pull(self, blob.facts));
+      await rejectsWith("blob-not-found", target.pull(self, blob.info));
       await deposit(target, blob);
-      await harness.damage(blob.facts.blobId, "bytes");
-      await rejectsWith("blob-damaged", target.pull(self, blob.facts));
-      await rejectsWith("blob-damaged", readBack(harness.store, blob.facts.blobId));
+      await harness.damage(blob.info.blobId, "bytes");
+      await rejectsWith("blob-damaged", target.pull(self, blob.info));
+      await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
       assert.equal(await harness.stagesOnDisk(), 0);
     });
   }
@@ -332,9 +332,9 @@ describe("Local holder: pulling", () => {
       starts.push(start);
       return breaking(blob.bytes.subarray(start));
     });
-    await holder({ peers }).pull(peer, blob.facts);
+    await holder({ peers }).pull(peer, blob.info);
     assert.deepEqual(starts, [0, MiB, 2 * MiB]);
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("a source that is started again is waited for, but no longer than the copy has taken so far", async () => {
@@ -347,7 +347,7 @@ describe("Local holder: pulling", () => {
       const served: number[] = [];
       const ended = () => new DepositoError("peer-unreachable", "its process has ended");
       const slow = async function* (start: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-        await pause(clock, 10_000, signal);
+        await sleep(clock, 10_000, signal);
         yield blob.bytes.subarray(start, start + MiB);
         if (start === 0) throw ended();
         yield blob.bytes.subarray(start + MiB);
@@ -357,7 +357,7 @@ describe("Local holder: pulling", () => {
         served.push(start);
         return slow(start, signal);
       });
-      const pulled = holder({ peers, clock }).pull(peer, blob.facts);
+      const pulled = holder({ peers, clock }).pull(peer, blob.info);
       await (starts.length === 1 ? rejectsWith("peer-unreachable", pulled) : pulled);
       assert.deepEqual(served, starts);
     }
@@ -379,11 +379,11 @@ describe("Local holder: pulling", () => {
     let at = 0;
     const target = holder({ peers: peersThatServe(async () => failures[at++]?.() ?? cut(blob.bytes)) });
     for (const code of ["digest-mismatch", "size-mismatch", "peer-unreachable"] as const)
-      await rejectsWith(code, target.pull(peer, blob.facts));
+      await rejectsWith(code, target.pull(peer, blob.info));
     assert.equal(await harness.stagesOnDisk(), 0);
-    await rejectsWith("blob-not-found", harness.store.open(blob.facts.blobId));
-    await target.pull(peer, blob.facts);
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
+    await target.pull(peer, blob.info);
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("closing ends a pull under way through its signal", async () => {
@@ -396,7 +396,7 @@ describe("Local holder: pulling", () => {
       );
     });
     const target = holder({ peers });
-    const pulled = rejectsWith("peer-unreachable", target.pull(peer, blob.facts));
+    const pulled = rejectsWith("peer-unreachable", target.pull(peer, blob.info));
     await asked.promise;
     await target.close();
     await pulled;
@@ -413,22 +413,22 @@ function watched(calls: Partial<BlobStore>): BlobStore {
     smallBytes: store.smallBytes,
     store: (blobs) => store.store(blobs),
     open: (blobId) => store.open(blobId),
-    unchecked: (...which) => store.unchecked(...which),
-    settled: (blobId) => store.settled(blobId),
+    readUnverified: (...which) => store.readUnverified(...which),
+    ensureDurable: (blobId) => store.ensureDurable(blobId),
     remove: (blobIds) => store.remove(blobIds),
     list: (after, limit) => store.list(after, limit),
     blobIds: (after) => store.blobIds(after),
-    awayIds: () => store.awayIds(),
+    missingIds: () => store.missingIds(),
     get lastStaged() {
       return store.lastStaged;
     },
     collect: (blobIds, upTo) => store.collect(blobIds, upTo),
-    makeRoom: (freeBytes) => store.makeRoom(freeBytes),
+    reclaimSpace: (freeBytes) => store.reclaimSpace(freeBytes),
     get isCounted() {
       return store.isCounted;
     },
-    get mayHoldMore() {
-      return store.mayHoldMore;
+    get hasUnknownBlobs() {
+      return store.hasUnknownBlobs;
     },
     usage: () => store.usage(),
     close: () => store.close(),

@@ -10,12 +10,12 @@ test("Spare time of a node: little of it right after the start and beside client
   const clock = new ManualClock();
   const clients = new ClientTraffic(clock);
   /** How many pieces are done in a second. */
-  const inASecond = async (each: () => void = () => undefined, pace = clients.spareTime) => {
+  const inASecond = async (each: () => void = () => undefined, pace = clients.backgroundThrottle) => {
     const stopping = new AbortController();
     let pieces = 0;
     const working = (async () => {
       for (;;)
-        await pace.piece(stopping.signal, async () => {
+        await pace.run(stopping.signal, async () => {
           pieces += 1;
           clock.advance(pieceMs);
         });
@@ -30,16 +30,16 @@ test("Spare time of a node: little of it right after the start and beside client
     await assert.rejects(working, /enough/);
     return pieces;
   };
-  await clients.spareTime.piece(never, async () => clock.advance(pieceMs));
+  await clients.backgroundThrottle.run(never, async () => clock.advance(pieceMs));
   const starting = await inASecond();
   clock.advance(60_000);
   const quiet = await inASecond();
-  const unhurried = await inASecond(undefined, clients.unhurriedTime);
+  const unhurried = await inASecond(undefined, clients.slowThrottle);
   assert.ok(unhurried <= 15, `${unhurried} of a comparison of the disk, though clients want nothing`);
-  const beside = await clients.during(() => inASecond());
+  const beside = await clients.track(() => inASecond());
   assert.ok(starting <= 15 && beside <= 15, `${starting} right after the start, ${beside} beside clients`);
   clock.advance(1000);
-  const elsewhere = await inASecond(() => clients.waitElsewhere());
+  const elsewhere = await inASecond(() => clients.noteRemoteActivity());
   assert.ok(elsewhere <= 15, `${elsewhere} while clients of other doors wait for this node`);
   assert.ok(quiet >= 150, `${quiet} while clients want nothing`);
 });

@@ -73,7 +73,7 @@ for (const how of ["gone", "damaged"] as const)
     const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     const { blobId } = record.blob;
     cluster.calls.length = 0;
-    cluster.node(at).depot.reportLost({ blobId, how });
+    cluster.node(at).service.reportLost({ blobId, how });
     await cluster.until(
       () => cluster.calls.some(({ type, to }) => type === "read" && to === cluster.node(at).id),
       "a look",

@@ -8,12 +8,12 @@ const usage = () => counted;
 
 test("Disk usage: until a node has counted its disk it tells what the catalog names there, and that it has not", () => {
   const replicas = { ...noNodeTotals, present: 1000, bytes: 5000 };
-  const starting = { isCounted: false, mayHoldMore: false, usage };
+  const starting = { isCounted: false, hasUnknownBlobs: false, usage };
   assert.deepEqual(diskUsage(starting, replicas), { files: 1000, bytes: 5000, isCounted: false });
   assert.deepEqual(diskUsage({ ...starting, isCounted: true }, replicas), { ...counted, isCounted: true });
   assert.deepEqual(diskUsage(starting), { files: 0, bytes: 0, isCounted: false });
 });
 
 test("Disk usage: a disk of which a part cannot be read is not counted", () => {
-  assert.deepEqual(diskUsage({ isCounted: true, mayHoldMore: true, usage }), { ...counted, isCounted: false });
+  assert.deepEqual(diskUsage({ isCounted: true, hasUnknownBlobs: true, usage }), { ...counted, isCounted: false });
 });

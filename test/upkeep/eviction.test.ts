@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
-import { endingRange } from "../../node/catalog/history/keys.ts";
+import { expiryRange } from "../../node/catalog/history/keys.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
 import { readClient } from "../../node/catalog/tables.ts";
 import { undoBytesOf } from "../../node/upkeep/leader/eviction.ts";
-import { FormerEnds } from "../../node/upkeep/leader/former-ends.ts";
+import { VersionExpiry } from "../../node/upkeep/leader/former-ends.ts";
 import { HttpClient } from "../s3/support/http-client.ts";
-import { openDoor } from "../s3/support/open-door.ts";
+import { startS3Server } from "../s3/support/open-door.ts";
 import { noPreconditions } from "../support/depot-cluster.ts";
 import { grantOf } from "../support/grants.ts";
 import { nodeStatus } from "../support/node-status.ts";
@@ -18,23 +18,23 @@ const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningCo
 
 /** One node with both APIs, whose client keeps an undo history, and the leader's work on histories. */
 async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
-  const { cluster, door: s3 } = await openDoor();
+  const { cluster, door: s3 } = await startS3Server();
   const http = await HttpClient.open(cluster, 0);
-  const { depot, replication: group } = cluster.node(0);
-  await depot.rules.set(cluster.grant, "", rules);
+  const { service, replication: group } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", rules);
   const disk = { bytes: 1_000_000, freeBytes: 1_000_000 };
   // Nothing deletes replicas here, which the leader would wait for.
   const totals = () => ({ ...group.totals(), nodes: new Map() });
   const leader = { catalog: group.catalog, members: () => group.members(), propose: group.propose.bind(group), totals };
-  const heard = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
-  const ends = new FormerEnds({ group: leader, heard, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
+  const ends = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
   let sent = 0;
   return {
     cluster,
     s3,
     http,
     disk,
-    depot,
+    service,
     async round() {
       cluster.clock.advance(10_000);
       while (await ends.step());
@@ -46,7 +46,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
       return (await http.ask("PUT", `/v1/files/${name}`, { ...asked, body })).status;
     },
     async key(can: "add" | "write", folder: string) {
-      const { key, secret } = await depot.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+      const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
       return { clientId: key.keyId, secret };
     },
     undoBytes(clientId = cluster.client) {
@@ -63,7 +63,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
 
 test("Eviction: a key for one folder is refused where the client's own secret evicts the undo history", async () => {
   const node = await start();
-  await node.depot.editClient(node.cluster.client, { quotaBytes: 1000 });
+  await node.service.editClient(node.cluster.client, { quotaBytes: 1000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 200);
   const as = await node.key("write", "inbox/");
   assert.deepEqual([await node.put("inbox/a", 300, { as }), await node.put("inbox/b", 300, { as })], [201, 507]);
@@ -78,7 +78,7 @@ test("Eviction: a key for one folder is refused where the client's own secret ev
 test("Eviction: an add-only key that completes a multipart upload evicts nothing, also while its parts still exist", async () => {
   const node = await start();
   const { s3, cluster } = node;
-  await node.depot.editClient(cluster.client, { quotaBytes: 10_000 });
+  await node.service.editClient(cluster.client, { quotaBytes: 10_000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 2000);
   await s3.ask("PUT", "/inbox");
   const as = await node.key("add", "inbox/");
@@ -106,14 +106,14 @@ test("Eviction: an add-only key that completes a multipart upload evicts nothing
 test("Eviction: moving, locking and deleting does not escape the quota", async () => {
   const node = await start();
   const { s3, cluster } = node;
-  await node.depot.editClient(cluster.client, { quotaBytes: 1000 });
+  await node.service.editClient(cluster.client, { quotaBytes: 1000 });
   await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   const statuses: number[] = [];
   for (let at = 0; at < 3; at++) {
     statuses.push(await node.put("loose", 400));
     if (statuses.at(-1) !== 201) break;
     const names = { name: parseFileName("loose"), newName: parseFileName("vault/a") };
-    await node.depot.edit({ grant: cluster.grant, ...names, terms: {}, preconditions: noPreconditions });
+    await node.service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
     const held = await s3.ask("PUT", "/vault/a?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
     assert.deepEqual([held.status, (await s3.ask("DELETE", "/vault/a")).status], [200, 204]);
     await node.round();
@@ -130,7 +130,7 @@ for (const what of ["a disk", "the quota"])
     await node.s3.ask("DELETE", "/photos/a");
     await node.round();
     if (what === "a disk") node.disk.freeBytes = 0;
-    else await node.depot.editClient(node.cluster.client, { quotaBytes: 1 });
+    else await node.service.editClient(node.cluster.client, { quotaBytes: 1 });
     for (let at = 0; at < 3; at++) await node.round();
     assert.equal(node.undoBytes(), 0);
     assert.deepEqual(await node.listed("photos"), ["DeleteMarker", "Version", "Version", "Version"]);
@@ -145,10 +145,10 @@ for (const what of ["a disk", "the quota"])
 
 test("Eviction: a quota costs no other client anything, and a full disk only the clients over their share", async () => {
   const node = await start();
-  const { cluster, depot } = node;
-  const { client, secret } = await depot.registerClient("modest");
+  const { cluster, service } = node;
+  const { client, secret } = await service.registerClient("modest");
   const as = { clientId: client.clientId, secret };
-  await depot.rules.set(grantOf(cluster.node(0).replication.catalog, as.clientId), "", { keepFormerMs: 99 * dayMs });
+  await service.rules.set(grantOf(cluster.node(0).replication.catalog, as.clientId), "", { keepFormerMs: 99 * dayMs });
   for (let at = 0; at < 3; at++) await node.put("a", 100, { as });
   for (let at = 0; at < 11; at++) await node.put("a", 100);
   cluster.clock.advance(50 * dayMs);
@@ -157,21 +157,21 @@ test("Eviction: a quota costs no other client anything, and a full disk only the
   await node.round();
   assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [200, 200], "though the other's are older");
   node.disk.freeBytes = 1_000_000;
-  await depot.editClient(cluster.client, { quotaBytes: 1 });
+  await service.editClient(cluster.client, { quotaBytes: 1 });
   await node.round();
   assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [0, 200]);
 });
 
 test("Expiry: markers and moves expire with the undo history", async () => {
   const node = await start({ keepFormerMs: dayMs });
-  const { cluster, depot } = node;
+  const { cluster, service } = node;
   await node.put("a", 10);
   const names = { name: parseFileName("a"), newName: parseFileName("b") };
-  await depot.edit({ grant: cluster.grant, ...names, terms: {}, preconditions: noPreconditions });
+  await service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
   await node.http.ask("DELETE", "/v1/files/b");
   const left = async () => {
     await node.round();
-    return (await cluster.node(0).replication.catalog.range({ ...endingRange(cluster.client), limit: 10 })).length;
+    return (await cluster.node(0).replication.catalog.range({ ...expiryRange(cluster.client), limit: 10 })).length;
   };
   assert.equal(await left(), 3);
   cluster.clock.advance(dayMs);
@@ -182,7 +182,7 @@ test("Expiry: a delete marker of S3 stays for as long as it hides a version", as
   const node = await start();
   const { cluster, s3 } = node;
   await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
-  await node.depot.rules.set(cluster.grant, "vault/", { keepFormerMs: dayMs });
+  await node.service.rules.set(cluster.grant, "vault/", { keepFormerMs: dayMs });
   const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 5 * dayMs } } as const;
   await cluster.deposit(0, "vault/a", Buffer.from("a"), { attributes });
   for (let at = 0; at < 2; at++) await s3.ask("DELETE", "/vault/a");
@@ -206,7 +206,7 @@ for (const [what, rule, afterMs] of [
     await node.put("photos/hidden", 10);
     for (const name of ["hidden", "lone", "replaced"]) await s3.ask("DELETE", `/photos/${name}`);
     await node.put("photos/replaced", 10);
-    await node.depot.rules.set(cluster.grant, "photos/", rule);
+    await node.service.rules.set(cluster.grant, "photos/", rule);
     if (afterMs > 0) {
       await node.round();
       assert.equal((await node.listed("photos")).length, 5);

@@ -4,7 +4,7 @@ import { type NodeId, newIncarnation, type ReplicaCount, staged } from "../../no
 import type { Holder, MemberRecord } from "../../node/catalog/types.ts";
 import { GossipTable } from "../../node/consensus/gossip.ts";
 import type { Gossip } from "../../node/consensus/types.ts";
-import { type Nodes, reachOf, remedyOf, stateOf } from "../../node/upkeep/file-state.ts";
+import { type ClusterView, fileStateOf, reachabilityOf, remedyOf } from "../../node/upkeep/file-state.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 
@@ -22,9 +22,9 @@ interface Situation {
 }
 
 function judged({ wanted, holders, away = [], silent = [], givenUp = [], full = [], members = 4 }: Situation): string {
-  const nodes: Nodes = {
+  const nodes: ClusterView = {
     members: ids.slice(0, members).map((id) => memberOf(id, { away: away.includes(id), isLost: givenUp.includes(id) })),
-    heard: (node): ReturnType<Gossip["of"]> => ({
+    gossipOf: (node): ReturnType<Gossip["of"]> => ({
       status: nodeStatus(node, { takesBytes: !full.includes(node) }),
       lastSeenWallMs: 0,
       alive: !silent.includes(node),
@@ -32,7 +32,7 @@ function judged({ wanted, holders, away = [], silent = [], givenUp = [], full = 
     isSilent: (node) => silent.includes(node),
   };
   const file = { replicas: wanted as ReplicaCount, holders: holders.split(" ").filter(Boolean).map(holderOf) };
-  const state = stateOf(file, (node) => reachOf(nodes, node));
+  const state = fileStateOf(file, (node) => reachabilityOf(nodes, node));
   return [state, remedyOf(file, state, nodes)].filter(Boolean).join(": ");
 }
 
@@ -72,15 +72,15 @@ for (const [what, situation, expected] of situations)
 test("File state: a file is not called safe for a node that was dead before this process began", () => {
   const clock = new ManualClock();
   const [n1, n2, n3] = ids as [NodeId, NodeId, NodeId, NodeId];
-  const gossip = new GossipTable({ self: n1, clock, isConnected: () => true, ownStatus: () => nodeStatus(n1) });
-  const nodes: Nodes = {
+  const gossip = new GossipTable({ self: n1, clock, isConnected: () => true, buildLocalStatus: () => nodeStatus(n1) });
+  const nodes: ClusterView = {
     members: [n1, n2, n3].map((id) => memberOf(id, { away: false, isLost: false })),
-    heard: (node) => gossip.of(node),
+    gossipOf: (node) => gossip.of(node),
     isSilent: (node) => gossip.isSilent(node),
   };
   clock.advance(60_000);
-  gossip.heardFrom(n2, nodeStatus(n2));
+  gossip.markSeen(n2, nodeStatus(n2));
   const state = (holders: string) =>
-    stateOf({ replicas: 1 as ReplicaCount, holders: [holderOf(holders)] }, (node) => reachOf(nodes, node));
+    fileStateOf({ replicas: 1 as ReplicaCount, holders: [holderOf(holders)] }, (node) => reachabilityOf(nodes, node));
   assert.deepEqual([state("n1"), state("n2"), state("n3")], ["safe", "safe", "unreachable"]);
 });

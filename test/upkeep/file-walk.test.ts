@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type BlobId, logIndex, type NodeId, type ReplicaCount, staged } from "../../node/base/ids.ts";
 import type { Limits } from "../../node/base/settings.ts";
-import { atOnce } from "../../node/base/spare-time.ts";
+import { unthrottled } from "../../node/base/spare-time.ts";
 import type { Command } from "../../node/catalog/types.ts";
-import { handOver } from "../../node/upkeep/holder/hand-over.ts";
-import { FileWalk } from "../../node/upkeep/leader/file-walk.ts";
-import type { UpkeepOptions } from "../../node/upkeep/options.ts";
-import { RiskSurvey } from "../../node/upkeep/risk-survey.ts";
+import { reassignReplica } from "../../node/upkeep/holder/hand-over.ts";
+import { PlacementScanner } from "../../node/upkeep/leader/file-walk.ts";
+import type { MaintenanceOptions } from "../../node/upkeep/options.ts";
+import { RiskCounter } from "../../node/upkeep/risk-survey.ts";
 import { Files } from "../consensus/support/files.ts";
 import { groupOf } from "../consensus/support/node-disk.ts";
 import { noPreconditions } from "../support/depot-cluster.ts";
@@ -26,8 +26,8 @@ class Group {
   readonly clock = new ManualClock();
   readonly replication: InProcessReplication;
   readonly fatal: unknown[] = [];
-  readonly walk: FileWalk;
-  readonly survey: RiskSurvey;
+  readonly walk: PlacementScanner;
+  readonly survey: RiskCounter;
   /** Bytes each node has told of; with 1000 free in the end. */
   readonly usedBytes = new Map<NodeId, number>();
   readonly silent = new Set<NodeId>();
@@ -42,13 +42,13 @@ class Group {
     });
     this.replication = new InProcessReplication(n1, log);
     this.#others = all.slice(1).map((node) => new InProcessReplication(node, log));
-    const { heard } = this;
-    const isSilent = (node: NodeId) => !heard(node).alive;
-    const options = { group: this.replication, heard, isSilent, limits: { minFreeBytes: 0 }, clock: this.clock };
-    this.walk = new FileWalk(options);
-    const frozenCatalog = async () => this.replication.catalog.snapshot();
+    const { heard: gossipOf } = this;
+    const isSilent = (node: NodeId) => !gossipOf(node).alive;
+    const options = { cluster: this.replication, gossipOf, isSilent, limits: { minFreeBytes: 0 }, clock: this.clock };
+    this.walk = new PlacementScanner(options);
+    const snapshotCatalog = async () => this.replication.catalog.snapshot();
     const onFatal = (error: unknown) => this.fatal.push(error);
-    this.survey = new RiskSurvey({ ...options, frozenCatalog, pace: atOnce, onFatal });
+    this.survey = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
   }
 
   static async open(...zones: string[]): Promise<{ readonly group: Group; readonly files: Files }> {
@@ -61,7 +61,7 @@ class Group {
     for (const [at, replicated] of [this.replication, ...this.#others].entries()) {
       const id = all[at] as NodeId;
       files.answerFor({ id, replicated });
-      replicated.onOwnTasks((rows) => {
+      replicated.onLocalTasks((rows) => {
         for (const { state, blob } of rows) if (state === "doomed") void this.#drop(id, blob.blobId);
       });
     }
@@ -200,10 +200,10 @@ test("Hand-over: a node that has room, but more to make than fits, gets a replic
   await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
   group.full.add(n4);
   const { replication, heard } = group;
-  const gossip = { of: heard } as UpkeepOptions["gossip"];
+  const gossip = { of: heard } as MaintenanceOptions["gossip"];
   const options = { self: n2, replication, gossip, limits: { minFreeBytes: 0 } as Limits };
-  assert.equal(await handOver(options, files.record("f"), () => false), undefined);
-  assert.equal(await handOver(options, files.record("f"), () => true), n3);
+  assert.equal(await reassignReplica(options, files.record("f"), () => false), undefined);
+  assert.equal(await reassignReplica(options, files.record("f"), () => true), n3);
   assert.equal(files.holders("f"), "n1 n3?");
 });
 
@@ -507,16 +507,16 @@ test("Risk: where the catalog cannot be read now, the next request has the files
   const { replication, clock } = group;
   const failures = [new DepositoError("no-catalog", "a catalog is being installed"), new TypeError("a bug")];
   const fatal: unknown[] = [];
-  const survey = new RiskSurvey({
-    group: replication,
-    frozenCatalog: async () => {
+  const survey = new RiskCounter({
+    cluster: replication,
+    snapshotCatalog: async () => {
       const failure = failures.shift();
       if (failure !== undefined) throw failure;
       return replication.catalog.snapshot();
     },
     isSilent: () => false,
     clock,
-    pace: atOnce,
+    throttle: unthrottled,
     onFatal: (error) => fatal.push(error),
   });
   const ask = async () => {

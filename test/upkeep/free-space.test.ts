@@ -7,8 +7,8 @@ import type { Clock } from "../../node/base/clock.ts";
 import { type Logger, silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { FreeSpace } from "../../node/upkeep/disk/free-space.ts";
-import { shortRoomText } from "../../node/upkeep/disk/room.ts";
+import { FreeSpaceMonitor } from "../../node/upkeep/disk/free-space.ts";
+import { lowSpaceWarning } from "../../node/upkeep/disk/room.ts";
 import { DepotCluster } from "../support/depot-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
@@ -24,7 +24,7 @@ function handClock() {
       scheduled.shift()?.resolve();
       return () => timers.delete(task);
     },
-    soon: (task) => setImmediate(task),
+    defer: (task) => setImmediate(task),
   };
   /** Fires what is due; resolves when the next timer is set. */
   const fire = async () => {
@@ -50,7 +50,7 @@ test("Free space: is measured before open resolves, again at each tick, and no m
   const { clock, timers, fire } = handClock();
   const measured: number[] = [];
   const onMeasured = (bytes: number) => measured.push(bytes);
-  const space = await FreeSpace.open({ ...quiet, folders: { data: tmpdir() }, clock, onMeasured });
+  const space = await FreeSpaceMonitor.open({ ...quiet, folders: { data: tmpdir() }, clock, onMeasured });
   const { bavail, bsize } = statfsSync(tmpdir());
   assert.ok(Math.abs(space.bytes() - bavail * bsize) < 2 ** 30);
   await fire();
@@ -64,7 +64,7 @@ test("Free space: the first measurement must succeed", async () => {
   const { clock } = handClock();
   const onMeasured = () => assert.fail("nothing was measured");
   const nowhere = { ...quiet, folders: { data: tmpdir(), blobs: "/nowhere/at/all" }, clock, onMeasured };
-  await assert.rejects(FreeSpace.open(nowhere));
+  await assert.rejects(FreeSpaceMonitor.open(nowhere));
 });
 
 test("Free space: where folders lie on file systems of their own, the fullest one counts", async () => {
@@ -74,10 +74,10 @@ test("Free space: where folders lie on file systems of their own, the fullest on
     ["/data/blobs", 700],
   ]);
   const disk = {
-    room: async (path: string) => ({ freeBytes: free.get(path) ?? assert.fail(path), totalBytes: 1000 }),
+    space: async (path: string) => ({ freeBytes: free.get(path) ?? assert.fail(path), totalBytes: 1000 }),
   };
   const folders = { data: "/data", blobs: "/data/blobs" };
-  const space = await FreeSpace.open({ ...quiet, folders, disk, clock, onMeasured: () => {} });
+  const space = await FreeSpaceMonitor.open({ ...quiet, folders, disk, clock, onMeasured: () => {} });
   assert.equal(space.bytes(), 700);
   free.set("/data", 100);
   await fire();
@@ -91,9 +91,14 @@ test("Free space: a disk that fills up is told of before it is full, once, and s
   const logger = { ...silentLogger, warn: (about: { readonly path?: string }) => void warned.push(about) } as Logger;
   const metrics = createMetrics();
   let freeBytes = 500;
-  const disk = { room: async () => ({ freeBytes, totalBytes: 1000 }) };
+  const disk = { space: async () => ({ freeBytes, totalBytes: 1000 }) };
   const about = { folders: { data: "/data", blobs: "/data/blobs" }, disk, clock, logger, metrics };
-  const space = await FreeSpace.open({ ...about, minFreeBytes: 100, usedBytes: () => 400, onMeasured: () => {} });
+  const space = await FreeSpaceMonitor.open({
+    ...about,
+    minFreeBytes: 100,
+    usedBytes: () => 400,
+    onMeasured: () => {},
+  });
   await fire();
   assert.deepEqual(warned, []);
   for (freeBytes = 120; freeBytes > 100; freeBytes -= 5) await fire();
@@ -115,15 +120,15 @@ test("Free space: an operator is told which disks are full, and which will be", 
     { id: "n3", freeBytes: 200, usedBytes: 5000 },
   ];
   assert.equal(
-    shortRoomText(nodes, limits),
+    lowSpaceWarning(nodes, limits),
     "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Make room there, or add a node",
   );
-  assert.equal(shortRoomText(nodes.slice(0, 1), limits), undefined);
+  assert.equal(lowSpaceWarning(nodes.slice(0, 1), limits), undefined);
 });
 
 test("Free space: the state of the cluster names the nodes whose disks fill up, and nothing where there is room", async () => {
   const cluster = await DepotCluster.start({ nodes: 3 });
-  const trouble = async () => (await cluster.node(0).depot.clusterStatus()).trouble;
+  const trouble = async () => (await cluster.node(0).service.clusterStatus()).trouble;
   assert.equal(await trouble(), undefined);
   cluster.freeBytes.set(cluster.node(1).id, 0);
   assert.match((await trouble()) ?? "", /^the disk of n2 is full: /);
@@ -133,11 +138,11 @@ test("Free space: is measured less often only while it is steady and ample, and 
   const clock = new ManualClock();
   const now = { freeBytes: 1e9, usedBytes: 0, fallsBy: 0, growsBy: 0 };
   let measured = 0;
-  const space = await FreeSpace.open({
+  const space = await FreeSpaceMonitor.open({
     ...quiet,
     clock,
     folders: { data: "data" },
-    disk: { room: () => Promise.resolve({ freeBytes: (now.freeBytes -= now.fallsBy), totalBytes: 2e9 }) },
+    disk: { space: () => Promise.resolve({ freeBytes: (now.freeBytes -= now.fallsBy), totalBytes: 2e9 }) },
     minFreeBytes: 1e6,
     usedBytes: () => (now.usedBytes += now.growsBy),
     onMeasured: () => void (measured += 1),

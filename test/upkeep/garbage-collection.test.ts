@@ -5,7 +5,7 @@ import { newBlobId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { readMember } from "../../node/catalog/tables.ts";
 import type { Outcome } from "../../node/catalog/types.ts";
-import { hashOf } from "../../node/depot/grant.ts";
+import { hashSecret } from "../../node/depot/grant.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../support/depot-cluster.ts";
 import { placesIn, takeFilesAway } from "../support/replicas-on-disk.ts";
 
@@ -98,7 +98,7 @@ test("Garbage collection: a copy that took hours is not collected while other no
   const [source] = cluster.nodes;
   assert.ok(source);
   const hour = 3_600_000;
-  const facts = { blobId: newBlobId(), sizeBytes: 3, sha256: hashOf("big") };
+  const facts = { blobId: newBlobId(), sizeBytes: 3, sha256: hashSecret("big") };
   const sink = await source.holder.openSink(facts.blobId, facts.sizeBytes);
   cluster.clock.advance(2 * hour);
   await sink.write([Buffer.from("big")]);
@@ -122,7 +122,7 @@ test("Garbage collection: a copy that took hours is not collected while other no
 test("Garbage collection: where there are no orphaned blobs no fence is ordered", async () => {
   for (let at = 0; at < 10; at += 1) await cluster.deposit(at % 3, `f${at}`, someBytes(100), { replicas: 3 });
   await cluster.deposit(0, "f0", someBytes(200), { replicas: 2 });
-  await cluster.node(1).depot.remove(parseFileName("f1"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.node(1).service.remove(parseFileName("f1"), { ...noPreconditions, grant: cluster.grant });
   await untilBlobs(8 * 3 + 2);
   for (let turn = 0; turn < 50; turn += 1) {
     cluster.clock.advance(60_000);
@@ -157,11 +157,11 @@ test("Garbage collection: what lay in a segment that is gone is forgotten once n
 test("Garbage collection: a node that has not caught up looks for nothing: its catalog may be older than its disk", async () => {
   cluster = await DepotCluster.start({ nodes: 3 });
   await cluster.deposit(0, "kept", someBytes(500), { replicas: 3 });
-  const { depot, replication, dataDir } = cluster.node(1);
+  const { service, replication, dataDir } = cluster.node(1);
   await takeFilesAway(dataDir);
   const caughtUp = Promise.withResolvers<void>();
   replication.caughtUp = caughtUp.promise;
-  depot.start();
+  service.start();
   let turns = 0;
   await untilSwept(() => ++turns > 50, "fifty turns");
   assert.deepEqual(
@@ -176,10 +176,10 @@ test("Garbage collection: after a restore no file is called safe before the cata
   cluster = await DepotCluster.start({ nodes: 3, isRestored: true });
   await cluster.deposit(0, "lost", someBytes(500), { replicas: 3 });
   for (const { dataDir } of cluster.nodes) await takeFilesAway(dataDir);
-  const { depot } = cluster.node(0);
-  const state = async () => depot.standings().of(await cluster.record(0, "lost")).state;
+  const { service } = cluster.node(0);
+  const state = async () => service.healthView().of(await cluster.record(0, "lost")).state;
   const seen = new Set([await state()]);
-  for (const node of cluster.nodes) node.depot.start();
+  for (const node of cluster.nodes) node.service.start();
   await cluster.until(async () => seen.add(await state()).has("lost"), "the file is known to be lost");
   assert.ok(!seen.has("safe"), [...seen].join());
   await cluster.until(() => cluster.told.size === 0, "all disks were compared");

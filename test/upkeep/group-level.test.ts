@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
-import { LevelWatch, levelForAll } from "../../node/upkeep/leader/group-level.ts";
+import { highestCommonLevel, LevelWatch } from "../../node/upkeep/leader/group-level.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 
@@ -19,30 +19,33 @@ function telling(levels: Readonly<Record<string, number>>) {
 }
 
 test("Level: a group goes as far as the node that can follow least, and no further than this build", () => {
-  assert.equal(levelForAll([n1, n2, n3], telling({ n1: currentLevel, n2: currentLevel, n3: firstLevel })), firstLevel);
-  assert.equal(levelForAll([n1, n2], telling({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
+  assert.equal(
+    highestCommonLevel([n1, n2, n3], telling({ n1: currentLevel, n2: currentLevel, n3: firstLevel })),
+    firstLevel,
+  );
+  assert.equal(highestCommonLevel([n1, n2], telling({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
 });
 
 test("Level: a node that has not told may not be able to follow, also one that is away; one that was given up holds up no other", () => {
   const heard = telling({ n1: currentLevel, n2: currentLevel });
   for (const silent of [n3, { ...n3, away: true }, { ...n3, state: "leaving" } as const])
-    assert.equal(levelForAll([n1, n2, silent], heard), undefined);
+    assert.equal(highestCommonLevel([n1, n2, silent], heard), undefined);
   for (const others of [[], [{ ...n3, state: "lost" } as const]])
-    assert.equal(levelForAll([n1, n2, ...others], heard), currentLevel);
+    assert.equal(highestCommonLevel([n1, n2, ...others], heard), currentLevel);
 });
 
 test("Level: it rises once all have been up for ten times as long as a node may be silent, counted anew after each end", () => {
   const clock = new ManualClock();
   const all = telling({ n1: currentLevel, n2: currentLevel });
   let isUp = true;
-  const heard = (node: NodeId) => ({ ...all(node), alive: node === n1.id || isUp });
-  const watch = new LevelWatch({ graceMs: 30_000, clock, heard });
+  const gossipOf = (node: NodeId) => ({ ...all(node), alive: node === n1.id || isUp });
+  const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf });
   const after = (ms: number) => {
     for (let leftMs = ms; leftMs > 0; leftMs -= 1000) {
       clock.advance(Math.min(leftMs, 1000));
-      watch.look([n1, n2]);
+      watch.check([n1, n2]);
     }
-    return watch.look([n1, n2]);
+    return watch.check([n1, n2]);
   };
   assert.deepEqual([after(0), after(299_000)], [undefined, undefined]);
   isUp = false; // the last node that was upgraded dies after all
@@ -53,8 +56,8 @@ test("Level: it rises once all have been up for ten times as long as a node may 
 
 test("Level: the time for which this node was paused does not count, since it has seen no other then", () => {
   const clock = new ManualClock();
-  const watch = new LevelWatch({ graceMs: 30_000, clock, heard: telling({ n1: currentLevel, n2: currentLevel }) });
-  watch.look([n1, n2]);
+  const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf: telling({ n1: currentLevel, n2: currentLevel }) });
+  watch.check([n1, n2]);
   clock.advance(300_000);
-  assert.equal(watch.look([n1, n2]), undefined);
+  assert.equal(watch.check([n1, n2]), undefined);
 });

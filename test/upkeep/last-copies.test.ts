@@ -20,14 +20,14 @@ async function keptByTwo(bytes: Uint8Array) {
   const lastAt = cluster.ids.indexOf(last.node);
   // What lay there when orphaned blobs were deleted cannot be named any more as it is.
   const { replication } = cluster.node(lastAt);
-  await replication.propose({ type: "collection-fence", node: last.node, life: replication.life, upTo: last.staged });
+  await replication.propose({ type: "collection-fence", node: last.node, life: replication.epoch, upTo: last.staged });
   cluster.takeDown(lastAt);
   return { record, other: other.node, last: last.node, lastAt, otherAt: cluster.ids.indexOf(other.node) };
 }
 
 async function recount(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
   const preconditions = noPreconditions;
-  await cluster.node(at).depot.edit({ grant: grantTo({ clientId }), name, terms: { replicas }, preconditions });
+  await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
 
 async function untilPresent(at: number, node: NodeId): Promise<void> {
@@ -50,7 +50,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     await replication.propose({ type: "reassign-replicas", files });
     cluster.takeDown(otherAt);
     cluster.bringBack(lastAt);
-    cluster.node(lastAt).depot.start();
+    cluster.node(lastAt).service.start();
     await untilPresent(lastAt, last);
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
   });
@@ -63,9 +63,9 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { replication, holder } = cluster.node(otherAt);
     await holder.discard([blobId]);
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: other, life: replication.life, position: 0, reports });
+    await replication.propose({ type: "report-replicas", node: other, life: replication.epoch, position: 0, reports });
     cluster.bringBack(lastAt);
-    for (const { depot } of cluster.nodes) depot.start();
+    for (const { service } of cluster.nodes) service.start();
     await cluster.untilWhole("kept", 1);
     assert.ok((await cluster.retrieve(otherAt, "kept")).equals(bytes));
   });
@@ -75,14 +75,14 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
     const { blobId } = record.blob;
     const { replication } = cluster.node(otherAt);
-    const { life } = replication;
+    const { epoch } = replication;
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: last, life, position: 0, reports });
+    await replication.propose({ type: "report-replicas", node: last, life: epoch, position: 0, reports });
     await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
     cluster.takeDown(otherAt);
     cluster.bringBack(lastAt);
     cluster.freeBytes.set(last, 0);
-    cluster.node(lastAt).depot.start();
+    cluster.node(lastAt).service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
     await cluster.until(() => pulls() >= 3, "it finds no room three times");
     cluster.freeBytes.delete(last);
@@ -96,11 +96,11 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { blobId } = record.blob;
     const { replication } = cluster.node(otherAt);
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: last, life: replication.life, position: 0, reports });
+    await replication.propose({ type: "report-replicas", node: last, life: replication.epoch, position: 0, reports });
     flipIn(await whereLies(cluster.node(otherAt).dataDir, blobId), headerBytes + sizeBytes / 2);
     cluster.bringBack(lastAt);
     cluster.freeBytes.set(last, 0);
-    for (const { depot } of cluster.nodes) depot.start();
+    for (const { service } of cluster.nodes) service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
     await cluster.until(() => pulls() >= 3, "it finds no room three times");
     cluster.freeBytes.delete(last);

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type BlobId, staged } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { atOnce, type Pace } from "../../node/base/spare-time.ts";
+import { type Throttle, unthrottled } from "../../node/base/spare-time.ts";
 import { blobRange } from "../../node/catalog/keys.ts";
 import { blobOfRow, heldBlobOfRow } from "../../node/catalog/tables.ts";
 import type { TaskRow } from "../../node/catalog/types.ts";
-import type { OwnProgress } from "../../node/storage/scrub-file.ts";
+import type { ScanProgressStore } from "../../node/storage/scrub-file.ts";
 import { checkCatalog } from "../../node/upkeep/holder/catalog-check.ts";
 import { compareDisk } from "../../node/upkeep/holder/disk-comparison.ts";
-import { GarbageCollection, type GarbageCollectionOptions } from "../../node/upkeep/holder/garbage-collection.ts";
-import { HolderScan, type HolderScanOptions } from "../../node/upkeep/holder/row-scan.ts";
+import { GarbageCollector, type GarbageCollectorOptions } from "../../node/upkeep/holder/garbage-collection.ts";
+import { TaskScanner, type TaskScannerOptions } from "../../node/upkeep/holder/row-scan.ts";
 import { count, deposit, id, n1, n2, n3, TestCatalog } from "../catalog/fixture.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
@@ -32,10 +32,10 @@ const onlyOthers = deposit("y", 1, [n2, n3], {
   ranking: [n1, n2, n3],
 });
 
-const nothingDone = (): OwnProgress => ({ found: undefined, save: async () => undefined });
+const nothingDone = (): ScanProgressStore => ({ saved: undefined, save: async () => undefined });
 
 /** Does pieces at once, and notes how many rows were read in each, and outside of any. */
-class CountingPace implements Pace {
+class CountingPace implements Throttle {
   readonly rows: number[] = [];
   readonly #catalog: MapCatalog;
 
@@ -43,9 +43,9 @@ class CountingPace implements Pace {
     this.#catalog = catalog;
   }
 
-  async piece<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+  async run<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
     const before = this.#catalog.rowsRead;
-    const result = await atOnce.piece(signal, work);
+    const result = await unthrottled.run(signal, work);
     this.rows.push(this.#catalog.rowsRead - before);
     return result;
   }
@@ -58,7 +58,7 @@ class CountingPace implements Pace {
 describe("What goes over all of a node's files", () => {
   let founded: TestCatalog;
   let catalog: MapCatalog;
-  let pace: CountingPace;
+  let throttle: CountingPace;
   const blobIds = Array.from({ length: files }, (_, at) => id<BlobId>(1000 + at));
 
   beforeEach(() => {
@@ -67,7 +67,7 @@ describe("What goes over all of a node's files", () => {
       founded.apply(deposit("x", at + 1, [n1, n2], { name: `f${at}`, blobId, replicas: count(2) }));
     catalog = new MapCatalog();
     catalog.write([...founded.rows.values()]);
-    pace = new CountingPace(catalog);
+    throttle = new CountingPace(catalog);
   });
 
   async function* namesOnDisk(): AsyncGenerator<readonly BlobId[]> {
@@ -75,20 +75,20 @@ describe("What goes over all of a node's files", () => {
   }
 
   function assertSmallPieces(leastRows: number): void {
-    assert.ok(Math.max(...pace.rows) <= mostRowsAtOnce, `${Math.max(...pace.rows)} rows in one piece`);
-    assert.equal(pace.inPieces, catalog.rowsRead, "rows were read outside of pieces");
+    assert.ok(Math.max(...throttle.rows) <= mostRowsAtOnce, `${Math.max(...throttle.rows)} rows in one piece`);
+    assert.equal(throttle.inPieces, catalog.rowsRead, "rows were read outside of pieces");
     assert.ok(catalog.rowsRead >= leastRows, `only ${catalog.rowsRead} rows were read`);
   }
 
   test("the comparison of disk and catalog is made of small pieces, and reads each row once", async () => {
-    const own = { self: n1, replication: { catalog }, pace };
+    const own = { self: n1, replication: { catalog }, throttle };
     for await (const difference of compareDisk(own, { blobIds: namesOnDisk }, never)) assert.fail(difference.type);
     assertSmallPieces(files);
     assert.equal(catalog.rowsRead, files);
   });
 
   test("the check of the catalog is made of small pieces", async () => {
-    const rows = await checkCatalog(catalog, { pace, signal: never, take: async () => true });
+    const rows = await checkCatalog(catalog, { throttle, signal: never, takeBytes: async () => true });
     assert.equal(rows, founded.rows.size);
     assertSmallPieces(files);
   });
@@ -96,17 +96,17 @@ describe("What goes over all of a node's files", () => {
   function scan(
     noted: TaskRow[],
     hasRoom: (row: TaskRow) => boolean,
-  ): { readonly scan: HolderScan; readonly clock: ManualClock } {
+  ): { readonly scan: TaskScanner; readonly clock: ManualClock } {
     const clock = new ManualClock();
-    const options: HolderScanOptions = {
+    const options: TaskScannerOptions = {
       self: n1,
       replication: { catalog, totals: () => founded.meta.totals },
-      pace,
+      throttle,
       clock,
       logger: silentLogger,
       onFatal: (error) => assert.fail(String(error)),
     };
-    return { scan: new HolderScan(options, (row) => hasRoom(row) && noted.push(row) > 0), clock };
+    return { scan: new TaskScanner(options, (row) => hasRoom(row) && noted.push(row) > 0), clock };
   }
 
   async function runOnce(noted: TaskRow[], hasRoom: (row: TaskRow) => boolean = () => true): Promise<void> {
@@ -149,27 +149,27 @@ describe("What goes over all of a node's files", () => {
   test("a node that stops does not first look at all of its disk", async () => {
     const begun = Promise.withResolvers<void>();
     /** Rests for ever after its first piece. */
-    const resting: Pace = {
-      piece: async (signal) => {
+    const resting: Throttle = {
+      run: async (signal) => {
         begun.resolve();
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
         throw signal.reason;
       },
     };
-    const collection = new GarbageCollection({
+    const collection = new GarbageCollector({
       self: n1,
       replication: { catalog } as Partial<
-        GarbageCollectionOptions["replication"]
-      > as GarbageCollectionOptions["replication"],
+        GarbageCollectorOptions["replication"]
+      > as GarbageCollectorOptions["replication"],
       holder: { blobIds: namesOnDisk, lastStaged: staged(0) } as Partial<
-        GarbageCollectionOptions["holder"]
-      > as GarbageCollectionOptions["holder"],
-      proofs: {} as GarbageCollectionOptions["proofs"],
+        GarbageCollectorOptions["holder"]
+      > as GarbageCollectorOptions["holder"],
+      proofs: {} as GarbageCollectorOptions["proofs"],
       clock: new ManualClock(),
-      chance: systemChance,
+      random: systemRandom,
       scrubRecord: nothingDone(),
-      pace: resting,
-      partingPace: resting,
+      throttle: resting,
+      urgentThrottle: resting,
       logger: silentLogger,
       keeping: { collectEveryMs: 1000 },
       metrics: undefined,
@@ -186,7 +186,7 @@ describe("What goes over all of a node's files", () => {
     const clock = new ManualClock();
     const passed: BlobId[] = [];
     const begins: (BlobId | undefined)[] = [];
-    const scrubRecord: OwnProgress = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
+    const scrubRecord: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
     let failsAt = 4;
     async function* blobIdsAfter(after?: BlobId): AsyncGenerator<readonly BlobId[]> {
       begins.push(after);
@@ -202,20 +202,20 @@ describe("What goes over all of a node's files", () => {
       ended.resolve();
       yield [];
     }
-    const collection = new GarbageCollection({
+    const collection = new GarbageCollector({
       self: n1,
       replication: { catalog, totals: () => founded.meta.totals } as Partial<
-        GarbageCollectionOptions["replication"]
-      > as GarbageCollectionOptions["replication"],
+        GarbageCollectorOptions["replication"]
+      > as GarbageCollectorOptions["replication"],
       holder: { blobIds: blobIdsAfter, awayIds, lastStaged: staged(0) } as Partial<
-        GarbageCollectionOptions["holder"]
-      > as GarbageCollectionOptions["holder"],
-      proofs: {} as GarbageCollectionOptions["proofs"],
+        GarbageCollectorOptions["holder"]
+      > as GarbageCollectorOptions["holder"],
+      proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
-      chance: systemChance,
+      random: systemRandom,
       scrubRecord,
-      pace,
-      partingPace: pace,
+      throttle,
+      urgentThrottle: throttle,
       logger: silentLogger,
       keeping: { collectEveryMs: 1000 },
       metrics: undefined,

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { everyFile, everyRow, migrationKey, publicationsKey, rulesKey } from "../../node/catalog/keys.ts";
+import { allFilesRange, allRowsRange, migrationKey, publicationsKey, rulesKey } from "../../node/catalog/keys.ts";
 import { listedFile } from "../../node/catalog/listed-file.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import { isMigrated } from "../../node/catalog/released/migrate.ts";
 import { readClient } from "../../node/catalog/tables.ts";
-import { FormerEnds } from "../../node/upkeep/leader/former-ends.ts";
+import { VersionExpiry } from "../../node/upkeep/leader/former-ends.ts";
 import { Migration } from "../../node/upkeep/leader/migration.ts";
 import { HttpClient } from "../s3/support/http-client.ts";
 import { S3Client } from "../s3/support/s3-client.ts";
@@ -50,7 +50,7 @@ class Upgrade {
 
   async #fill(): Promise<void> {
     const { cluster } = this;
-    await cluster.node(0).depot.rules.set(cluster.grant, "", { keepFormerMs: 9 * dayMs });
+    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 9 * dayMs });
     for (const bucket of buckets) await this.change("PUT", `/${bucket}`);
     for (const [setting, body] of Object.entries(settings))
       for (const bucket of ["empty", "versioned"]) await this.change("PUT", `/${bucket}?${setting}`, body);
@@ -86,8 +86,13 @@ class Upgrade {
 
   async move(from: string, to: string): Promise<void> {
     const { cluster } = this;
-    const move = { name: parseFileName(from), newName: parseFileName(to), terms: {}, preconditions: noPreconditions };
-    await cluster.node(0).depot.edit({ grant: cluster.grant, ...move });
+    const move = {
+      name: parseFileName(from),
+      newName: parseFileName(to),
+      metadata: {},
+      preconditions: noPreconditions,
+    };
+    await cluster.node(0).service.edit({ grant: cluster.grant, ...move });
   }
 
   async raise(): Promise<void> {
@@ -96,7 +101,7 @@ class Upgrade {
 
   /** As a node that has just become the leader has it. */
   migration(at = 0): Migration {
-    return new Migration({ group: this.cluster.node(at).replication, logger: silentLogger });
+    return new Migration({ cluster: this.cluster.node(at).replication, logger: silentLogger });
   }
 
   /** Everything that clients and anonymous readers can ask. */
@@ -120,7 +125,9 @@ class Upgrade {
     const { catalog } = this.cluster.node(0).replication;
     const leftovers = [migrationKey, rulesKey(client), publicationsKey(client)].filter((key) => catalog.get(key));
     assert.deepEqual(leftovers, []);
-    const files = (await catalog.range({ ...everyFile(undefined), limit: 1000 })).map((row) => listedFile(client, row));
+    const files = (await catalog.range({ ...allFilesRange(undefined), limit: 1000 })).map((row) =>
+      listedFile(client, row),
+    );
     assert.deepEqual(
       files.filter((file) => !isMigrated(file)),
       [],
@@ -131,7 +138,7 @@ class Upgrade {
       listed.reduce((sum, { blob }) => sum + blob.sizeBytes, 0),
     );
     const rows = await Promise.all(
-      nodes.map(({ replication }) => replication.catalog.range({ ...everyRow, limit: 1e6 })),
+      nodes.map(({ replication }) => replication.catalog.range({ ...allRowsRange, limit: 1e6 })),
     );
     for (const each of rows) assert.deepEqual(each, rows[0]);
   }
@@ -217,16 +224,21 @@ test("Migration: changes that overtake any of its commands have the effect that 
 test("Migration: nothing expires or is evicted until it is finished", async () => {
   const upgrade = await Upgrade.start();
   const { cluster } = upgrade;
-  const { replication: group, depot } = cluster.node(0);
+  const { replication: group, service } = cluster.node(0);
   await upgrade.raise();
-  await depot.editClient(cluster.client, { quotaBytes: 1 });
+  await service.editClient(cluster.client, { quotaBytes: 1 });
   cluster.clock.advance(99 * dayMs);
-  const ends = new FormerEnds({ group, heard: () => undefined, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  const ends = new VersionExpiry({
+    cluster: group,
+    gossipOf: () => undefined,
+    limits: { minFreeBytes: 0 },
+    clock: cluster.clock,
+  });
   const versions = async () => {
     while (await ends.step());
-    return group.totals().former?.files ?? 0;
+    return group.totals().noncurrent?.files ?? 0;
   };
-  const before = group.totals().former?.files ?? 0;
+  const before = group.totals().noncurrent?.files ?? 0;
   assert.equal(await versions(), before);
   const migration = upgrade.migration();
   while (await migration.step());

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { systemChance } from "../../node/base/chance.ts";
+import { systemRandom } from "../../node/base/chance.ts";
 import { silentLogger } from "../../node/base/logger.ts";
-import { atOnce } from "../../node/base/spare-time.ts";
+import { unthrottled } from "../../node/base/spare-time.ts";
 import type { FileRecord } from "../../node/catalog/types.ts";
-import { GarbageCollection } from "../../node/upkeep/holder/garbage-collection.ts";
+import { GarbageCollector } from "../../node/upkeep/holder/garbage-collection.ts";
 import { ReplicaProofs } from "../../node/upkeep/holder/replica-proofs.ts";
 import { blobOf } from "../storage/blobs/builders.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
@@ -40,22 +40,22 @@ async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise
 }
 
 /** Looks for orphaned blobs on one node, which comes to it again after a year, unless there is a reason. */
-function seldomCollecting(at: number): GarbageCollection {
-  const { id: self, replication, holder, depot } = cluster.node(at);
+function seldomCollecting(at: number): GarbageCollector {
+  const { id: self, replication, holder, service } = cluster.node(at);
   const { clock } = cluster;
   const gossip = { of: () => undefined, isSilent: () => false };
   const peers = new InProcessPeers(self, cluster);
   const logger = silentLogger;
-  return new GarbageCollection({
+  return new GarbageCollector({
     self,
     replication,
     holder,
-    proofs: new ReplicaProofs({ self, replication, gossip, peers, clock, logger, own: depot }),
+    proofs: new ReplicaProofs({ self, replication, gossip, peers, clock, logger, localProver: service }),
     clock,
-    chance: systemChance,
-    scrubRecord: { found: undefined, save: async () => undefined },
-    pace: atOnce,
-    partingPace: atOnce,
+    random: systemRandom,
+    scrubRecord: { saved: undefined, save: async () => undefined },
+    throttle: unthrottled,
+    urgentThrottle: unthrottled,
     logger,
     keeping: { collectEveryMs: 365 * 24 * 3_600_000 },
     metrics: undefined,
@@ -81,12 +81,12 @@ for (const sizeBytes of [1000, 3_000_000]) {
     // The node that shall have it finds nothing out for long.
     cluster.takeDown(namedAt);
     const others = cluster.nodes.filter((_, at) => at !== namedAt);
-    for (const { depot } of others) depot.start();
+    for (const { service } of others) service.start();
     let looks = 0;
     await hoursUntil(async () => ++looks > 100, "a hundred looks for orphaned blobs");
     assert.ok(await isOn(hasAt), "nothing is deleted on the word of a record");
     cluster.bringBack(namedAt);
-    cluster.node(namedAt).depot.start();
+    cluster.node(namedAt).service.start();
     await hoursUntil(async () => (await isOn(namedAt)) && !(await isOn(hasAt)), "it lies where the record says");
     assert.ok((await cluster.retrieve(hasAt, "moved")).equals(bytes));
   });
@@ -106,7 +106,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
       [record.blob.blobId],
     );
     cluster.bringBack(namedAt);
-    cluster.node(namedAt).depot.start();
+    cluster.node(namedAt).service.start();
     await cluster.until(async () => !(await isOn(hasAt)), "its disk is empty");
     await collection.close();
     assert.ok((await cluster.retrieve(namedAt, "moved")).equals(bytes));

@@ -2,17 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { ReplicaLane } from "../../node/catalog/types.ts";
-import { PullOrder, type PullRank, pullLanes } from "../../node/upkeep/holder/pull-order.ts";
+import { type PullPriority, PullPriorityQueue, pullLanes } from "../../node/upkeep/holder/pull-order.ts";
 
 const always = () => true;
-const rank = (lane: ReplicaLane, copies: number): PullRank => ({ lane, copies, bytes: 1 });
+const rank = (lane: ReplicaLane, copies: number): PullPriority => ({ lane, copies, bytes: 1 });
 
-function takeAll(order: PullOrder<string>): readonly string[] {
+function takeAll(order: PullPriorityQueue<string>): readonly string[] {
   return Array.from({ length: order.size }, () => order.take(always)?.key ?? assert.fail("nothing was taken"));
 }
 
 test("Pull order: repair before change before rebalance; in a lane the fewest copies first, then first come", () => {
-  const order = new PullOrder<string>();
+  const order = new PullPriorityQueue<string>();
   order.set("rebalance", rank("rebalance", 0));
   order.set("change", rank("change", 1));
   order.set("two copies", rank("repair", 2));
@@ -23,7 +23,7 @@ test("Pull order: repair before change before rebalance; in a lane the fewest co
 });
 
 test("Pull order: what becomes more urgent moves up, what stays as it was keeps its place", () => {
-  const order = new PullOrder<string>();
+  const order = new PullPriorityQueue<string>();
   for (const key of ["a", "b", "c"]) order.set(key, rank("repair", 2));
   order.set("a", rank("repair", 2));
   order.set("c", rank("repair", 1));
@@ -31,7 +31,7 @@ test("Pull order: what becomes more urgent moves up, what stays as it was keeps 
 });
 
 test("Pull order: lanes that may not move now are passed over", () => {
-  const order = new PullOrder<string>();
+  const order = new PullPriorityQueue<string>();
   order.set("a", rank("repair", 1));
   order.set("b", rank("rebalance", 1));
   assert.equal(order.take((lane) => lane === "rebalance")?.key, "b");
@@ -44,7 +44,7 @@ test("Pull order: lanes that may not move now are passed over", () => {
 
 test("Pull order: however much that is more urgent keeps coming, everything has its turn", () => {
   for (const waiting of [rank("rebalance", 3), rank("change", 3), rank("repair", 3)]) {
-    const order = new PullOrder<string>();
+    const order = new PullPriorityQueue<string>();
     for (let at = 0; at < 10; at++) order.set(`waiting/${at}`, waiting);
     const taken: string[] = [];
     for (let at = 0; at < 6000; at++) {
@@ -57,7 +57,7 @@ test("Pull order: however much that is more urgent keeps coming, everything has 
 });
 
 test("Pull order: urgent work has four of five turns at least", () => {
-  const order = new PullOrder<string>();
+  const order = new PullPriorityQueue<string>();
   for (let at = 0; at < 4000; at++) {
     order.set(`urgent/${at}`, rank("repair", 1));
     order.set(`later/${at}`, rank("repair", 2));
@@ -80,8 +80,8 @@ test("Pull order: agrees with a plain list on what waits, whatever is set, delet
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const order = new PullOrder<string>();
-      const model = new Map<string, PullRank>();
+      const order = new PullPriorityQueue<string>();
+      const model = new Map<string, PullPriority>();
       for (const each of steps) {
         switch (each.type) {
           case "set":
@@ -101,7 +101,7 @@ test("Pull order: agrees with a plain list on what waits, whatever is set, delet
             break;
           }
           case "give way": {
-            const given = order.giveWay(rank(each.lane, each.copies));
+            const given = order.evictLessUrgent(rank(each.lane, each.copies));
             if (given !== undefined) assert.ok(model.delete(given));
           }
         }

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ByteRate } from "../../node/base/byte-rate.ts";
-import { type PullRank, pullLanes } from "../../node/upkeep/holder/pull-order.ts";
-import { largestShare, PullQueue } from "../../node/upkeep/holder/pull-queue.ts";
-import { PullRates } from "../../node/upkeep/holder/pull-rates.ts";
+import { ByteThrottle } from "../../node/base/byte-rate.ts";
+import { type PullPriority, pullLanes } from "../../node/upkeep/holder/pull-order.ts";
+import { maxPullWeight, PullScheduler } from "../../node/upkeep/holder/pull-queue.ts";
+import { PullRateLimiter } from "../../node/upkeep/holder/pull-rates.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 const mebibyte = 1024 * 1024;
-const small: PullRank = { lane: "repair", copies: 1, bytes: 1000 };
+const small: PullPriority = { lane: "repair", copies: 1, bytes: 1000 };
 
 interface Controlled {
   readonly width: number;
@@ -17,20 +17,25 @@ interface Controlled {
 }
 
 /** A queue whose work ends when the test says so. */
-function controlled({ width, maxWaiting, maxMiBPerSecond = 1000, besideClients = () => false }: Controlled) {
+function controlled({
+  width,
+  maxWaiting,
+  maxMiBPerSecond = 1000,
+  besideClients: hasClientTraffic = () => false,
+}: Controlled) {
   const clock = new ManualClock();
   const started: string[] = [];
   const running = new Map<string, PromiseWithResolvers<number | undefined>>();
   const moved = new Map<string, () => void>();
   const fatal: unknown[] = [];
   const givenWay: number[] = [];
-  const pulls = new PullQueue<string>({
+  const pulls = new PullScheduler<string>({
     maxWaiting,
-    width: () => width,
-    besideClients,
-    rates: new PullRates(clock, maxMiBPerSecond),
+    maxWeight: () => width,
+    hasClientTraffic,
+    rates: new PullRateLimiter(clock, maxMiBPerSecond),
     clock,
-    onGivenWay: () => givenWay.push(pulls.waitingIn("repair")),
+    onEvicted: () => givenWay.push(pulls.waitingIn("repair")),
     work: (key, _rank, hasMoved) => {
       started.push(key);
       moved.set(key, hasMoved);
@@ -127,7 +132,7 @@ test("Pull queue: small replicas are made many at once, large ones a few", () =>
   const many = controlled({ width: 64, maxWaiting: 1000 });
   for (let at = 0; at < 100; at++) many.queue.add(`small/${at}`);
   assert.equal(many.started.length, 64);
-  const few = controlled({ width: 4 * largestShare, maxWaiting: 1000, maxMiBPerSecond: 1_000_000 });
+  const few = controlled({ width: 4 * maxPullWeight, maxWaiting: 1000, maxMiBPerSecond: 1_000_000 });
   for (let at = 0; at < 100; at++) few.queue.add(`large/${at}`, { ...small, bytes: 1000 * mebibyte });
   assert.equal(few.started.length, 4);
 });
@@ -193,7 +198,7 @@ test("Pull queue: once the clients are gone nothing rests any more", async () =>
 
 test("Pull queue: what the limits hold up begins no turn, and so no rest", async () => {
   const { queue, started, end, clock } = controlled({
-    width: 2 * largestShare,
+    width: 2 * maxPullWeight,
     maxWaiting: 10,
     maxMiBPerSecond: 4,
     besideClients: () => true,
@@ -252,7 +257,7 @@ test("Pull queue: all lanes together stay below the limit, and changes and rebal
 });
 
 test("Pull queue: what waits for the limit of count changes holds up no repair", async () => {
-  const { queue, started, clock } = controlled({ width: 10 * largestShare, maxWaiting: 10, maxMiBPerSecond: 4 });
+  const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   queue.add("change/1", { lane: "change", copies: 2, bytes: 4 * mebibyte });
   queue.add("change/2", { lane: "change", copies: 2, bytes: 4 * mebibyte });
   clock.advance(1000);
@@ -264,7 +269,7 @@ test("Pull queue: what waits for the limit of count changes holds up no repair",
 });
 
 test("Pull queue: what waits for the limit of rebalancing holds up no repair", async () => {
-  const { queue, started, clock } = controlled({ width: 10 * largestShare, maxWaiting: 10, maxMiBPerSecond: 4 });
+  const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   queue.add("move/1", { lane: "rebalance", copies: 2, bytes: 4 * mebibyte });
   queue.add("move/2", { lane: "rebalance", copies: 2, bytes: 4 * mebibyte });
   clock.advance(1500);
@@ -291,10 +296,10 @@ test("Pull queue: when it is full, what is least urgent gives way, and is asked 
 
 test("Byte rate: the first may begin at once; each next waits until the ones before are paid for", async () => {
   const clock = new ManualClock();
-  const rate = new ByteRate(clock, 1);
+  const rate = new ByteThrottle(clock, 1);
   const begun: string[] = [];
   const take = (name: string, bytes: number): void => {
-    void rate.take(bytes).then((may) => begun.push(`${name} ${may}`));
+    void rate.acquire(bytes).then((may) => begun.push(`${name} ${may}`));
   };
   const turn = () => new Promise((resolve) => setImmediate(resolve));
   take("first", 2 * 1024 * 1024);
@@ -324,7 +329,7 @@ test("Pull queue: keys that fail again and again keep no other out, however many
 });
 
 test("Pull queue: who must wait for less than those before him waits no longer than that", () => {
-  const { queue, started, clock } = controlled({ width: 10 * largestShare, maxWaiting: 10, maxMiBPerSecond: 4 });
+  const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   for (const key of ["move/1", "move/2"]) queue.add(key, { lane: "rebalance", copies: 2, bytes: 40 * mebibyte });
   queue.add("repair", small);
   clock.advance(9000);

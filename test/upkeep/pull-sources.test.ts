@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
 import { PullSources } from "../../node/upkeep/holder/pull-sources.ts";
-import type { UpkeepOptions } from "../../node/upkeep/options.ts";
+import type { MaintenanceOptions } from "../../node/upkeep/options.ts";
 import { Files } from "../consensus/support/files.ts";
 import { groupOf } from "../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../support/in-process-log.ts";
@@ -19,7 +19,7 @@ test("Sources: where no record knows of a replica every member that answers is a
   const reports = [{ type: "lost", blobId }] as const;
   const life = logIndex(1);
   await replication.propose({ type: "report-replicas", node: n1, life, position: nextPosition(), reports });
-  const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as UpkeepOptions["gossip"];
+  const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as MaintenanceOptions["gossip"];
   const sources = new PullSources({ self: n1, replication, gossip });
   const asked: NodeId[] = [];
   const search = (failure: (source: NodeId) => DepositoError) =>

@@ -37,7 +37,7 @@ test("Reconcile: replaced and removed files leave nothing on any disk", async ()
   await cluster.deposit(0, "gone", someBytes(100_000), { replicas: 3 });
   await cluster.deposit(0, "gone", someBytes(1000), { replicas: 2 });
   await cluster.untilWhole("gone", 2);
-  await cluster.node(1).depot.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.node(1).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
   await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
 });
 
@@ -51,8 +51,8 @@ test("Reconcile: copies of a deposit that changed nothing are dropped", async ()
 test("Reconcile: a doomed replica stays readable for a moment, for readers who saw its record", async () => {
   const bytes = someBytes(100_000);
   await cluster.deposit(0, "moment", bytes, { replicas: 2 });
-  const retrieval = await cluster.node(0).depot.retrieve(cluster.grant, parseFileName("moment"));
-  await cluster.node(0).depot.remove(parseFileName("moment"), { ...noPreconditions, grant: cluster.grant });
+  const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("moment"));
+  await cluster.node(0).service.remove(parseFileName("moment"), { ...noPreconditions, grant: cluster.grant });
   cluster.clock.advance(1900);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   let got = 0;
@@ -260,20 +260,20 @@ test("Reconcile: a count raised and lowered in quick turns ends with what was as
 });
 
 test("Reconcile: a blob is never pulled and deleted at once", async () => {
-  const underWay = new Map<string, number>();
+  const inFlight = new Map<string, number>();
   let clashes = 0;
   const hold = Promise.withResolvers<void>();
   await cluster.deposit(0, "clash", someBytes(1000), { replicas: 1 });
   cluster.onCall = async ({ type, to, from }) => {
     if (to !== from || (type !== "pull" && type !== "discard")) return;
-    if (type === "discard" && (underWay.get(to) ?? 0) > 0) clashes += 1;
+    if (type === "discard" && (inFlight.get(to) ?? 0) > 0) clashes += 1;
     if (type !== "pull") return;
-    underWay.set(to, (underWay.get(to) ?? 0) + 1);
+    inFlight.set(to, (inFlight.get(to) ?? 0) + 1);
     await hold.promise;
-    underWay.set(to, (underWay.get(to) ?? 0) - 1);
+    inFlight.set(to, (inFlight.get(to) ?? 0) - 1);
   };
   await cluster.recount("clash", 3);
-  await cluster.until(() => underWay.size === 2, "two pulls under way");
+  await cluster.until(() => inFlight.size === 2, "two pulls under way");
   await cluster.recount("clash", 1);
   cluster.clock.advance(10_000);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -353,7 +353,7 @@ test("Reconcile: rows from before the start are found by the scan", async () => 
     await idle.deposit(0, name, someBytes(100), { replicas: 1 });
     await idle.deposit(0, name, someBytes(101), { replicas: 3 });
   }
-  for (const { depot } of idle.nodes) depot.start();
+  for (const { service } of idle.nodes) service.start();
   for (const name of names) await idle.untilWhole(name, 3);
   await idle.until(async () => (await idle.blobCount()) === 18, "18 blobs");
 });
@@ -363,7 +363,7 @@ test("Reconcile: many reports share few commands", async () => {
   await Promise.all(names.map((name) => cluster.deposit(0, name, someBytes(10), { replicas: 3 })));
   for (const { replication } of cluster.nodes) replication.proposed.length = 0;
   for (let at = 0; at < 25; at++) {
-    await cluster.node(0).depot.remove(parseFileName(`many/${at}`), { ...noPreconditions, grant: cluster.grant });
+    await cluster.node(0).service.remove(parseFileName(`many/${at}`), { ...noPreconditions, grant: cluster.grant });
   }
   await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
   for (const { replication } of cluster.nodes) {
@@ -397,9 +397,9 @@ test("Reconcile: closing waits for what is under way and starts nothing new", as
   const { holders } = await cluster.recount("closing", 2);
   await pulling.promise;
   const missing = holders.find(({ state }) => state === "missing")?.node ?? assert.fail("nothing is missing");
-  const { depot } = cluster.node(cluster.ids.indexOf(missing));
+  const { service } = cluster.node(cluster.ids.indexOf(missing));
   let isClosed = false;
-  const closing = depot.close().then(() => {
+  const closing = service.close().then(() => {
     isClosed = true;
   });
   for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));

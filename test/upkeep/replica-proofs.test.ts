@@ -28,7 +28,7 @@ function placesOf({ holders }: FileRecord): readonly [number, number, number] {
 
 async function recount(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
   const preconditions = noPreconditions;
-  await cluster.node(at).depot.edit({ grant: grantTo({ clientId }), name, terms: { replicas }, preconditions });
+  await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
 
 async function pass(seconds: number): Promise<void> {
@@ -62,7 +62,7 @@ for (const sizeBytes of [1000, 400_000]) {
     await pass(60);
     assert.equal(stateOn(second, record), "doomed");
     const node = cluster.ids[first] as NodeId;
-    await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.life, away: true });
+    await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.epoch, away: true });
     const ranking = [cluster.node(door).id];
     await replication.propose({ type: "reassign-replicas", files: [{ clientId, name, blobId: blob.blobId, ranking }] });
     await cluster.until(() => stateOn(second, record) === undefined, "another node has made it");
@@ -89,11 +89,11 @@ test("Proofs: many small replicas are proved in one question to each holder, and
 test("Proofs: a holder reads its disk for them, not what it keeps in memory", async () => {
   cluster = await DepotCluster.start({ nodes: 3, reconciling: true, recentBytes: 1_000_000 });
   const { record } = await cluster.deposit(0, "recent", someBytes(1000), { replicas: 3 });
-  const { dataDir, depot } = cluster.node(0);
+  const { dataDir, service } = cluster.node(0);
   const { signal } = new AbortController();
-  assert.deepEqual(await depot.prove([record.blob], signal), [true]);
+  assert.deepEqual(await service.prove([record.blob], signal), [true]);
   flipIn(await whereLies(dataDir, record.blob.blobId), headerBytes + 500);
-  assert.deepEqual(await cluster.during(depot.prove([record.blob], signal)), [false]);
+  assert.deepEqual(await cluster.during(service.prove([record.blob], signal)), [false]);
 });
 
 for (const sizeBytes of [1000, 400_000]) {
@@ -124,7 +124,7 @@ for (const sizeBytes of [1000, 400_000]) {
       if (cuts++ > 0) return;
       cluster.takeDown(second);
       await cluster.node(first).holder.discard([blobId]);
-      cluster.node(first).depot.reportLost({ blobId, how: "gone" });
+      cluster.node(first).service.reportLost({ blobId, how: "gone" });
     });
     await recount(door, record, 1);
     await cluster.until(() => cuts > 0 && stateOn(door, record, first) === "missing", "the other is known to be lost");
@@ -158,11 +158,11 @@ test("Proofs: a node that is noted as away reads nothing in vain, though this on
   const [first, second, door] = placesOf(record);
   const { id: node, replication } = cluster.node(first);
   await recount(door, record, 1);
-  await replication.propose({ type: "note-away", node, life: replication.life, away: true });
+  await replication.propose({ type: "note-away", node, life: replication.epoch, away: true });
   await pass(20);
   assert.equal(stateOn(second, record), "doomed");
   assert.equal(cluster.calls.filter(({ type }) => type === "prove").length, 0);
-  await replication.propose({ type: "note-away", node, life: replication.life, away: false });
+  await replication.propose({ type: "note-away", node, life: replication.epoch, away: false });
   await cluster.untilWhole("away", 1);
 });
 
@@ -181,7 +181,7 @@ test("Proofs: a copy goes as soon as another is proved, not after all others tha
     peers: new InProcessPeers(self, cluster),
     clock: cluster.clock,
     logger: silentLogger,
-    own: cluster.node(0).depot,
+    localProver: cluster.node(0).service,
   });
   const gone: BlobId[] = [];
   const goneBefore: number[] = [];
@@ -189,7 +189,7 @@ test("Proofs: a copy goes as soon as another is proved, not after all others tha
     if (type === "prove") goneBefore.push(gone.length);
   };
   const destroy = async (free: readonly BlobId[]) => void gone.push(...free);
-  await cluster.during(proofs.ofOthers(self, blobIds, destroy));
+  await cluster.during(proofs.deleteWhenProven(self, blobIds, destroy));
   assert.deepEqual(goneBefore, [0, 1, 2]);
   assert.deepEqual(gone.toSorted(), blobIds.toSorted());
 });

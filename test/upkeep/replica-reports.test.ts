@@ -9,9 +9,9 @@ import { encodeMembers } from "../../node/catalog/member-codec.ts";
 import { encodeLastReport } from "../../node/catalog/row-codec.ts";
 import { readMembers } from "../../node/catalog/tables.ts";
 import type { Command, Outcome } from "../../node/catalog/types.ts";
-import { isForgotten, LastReports, OwnStart } from "../../node/consensus/own-start.ts";
+import { LastReports, peerLostReport, StartCounter } from "../../node/consensus/own-start.ts";
 import type { Replication } from "../../node/consensus/types.ts";
-import { ReplicaReports } from "../../node/upkeep/holder/replica-reports.ts";
+import { ReplicaReporter } from "../../node/upkeep/holder/replica-reports.ts";
 import { groupOf } from "../consensus/support/node-disk.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
@@ -41,14 +41,14 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
     propose,
     catalog,
     caughtUp,
-    life: logIndex(1),
-    ownStart: new OwnStart(2, async () => undefined),
+    epoch: logIndex(1),
+    startCounter: new StartCounter(2, async () => undefined),
   } as Partial<Replication> as Replication;
   const clock = new ManualClock();
   const fatal: unknown[] = [];
   const onFatal = (error: unknown) => fatal.push(error);
   const holder = { lastStaged: staged(500) };
-  const reports = new ReplicaReports({ self, replication, holder, clock, logger: silentLogger, onFatal });
+  const reports = new ReplicaReporter({ self, replication, holder, clock, logger: silentLogger, onFatal });
   const lose = () => reports.add({ type: "lost", blobId: newBlobId() });
   return { reports, lose, clock, commands, answers, fatal };
 }
@@ -56,7 +56,7 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
 test("Reports: a node's commands never overtake each other, also not the one with which it is heard at first", async () => {
   const { reports, lose, clock, commands, answers } = reporting();
   const lost = lose();
-  const begun = reports.begin();
+  const begun = reports.announceStart();
   await turn();
   clock.advance(1000);
   await turn();
@@ -95,7 +95,7 @@ test("Reports: the first one is told at once, and those that follow it soon shar
 test("Reports: an older copy of a data directory ends its node, before anything is reported from it", async () => {
   for (const boots of [2, 3]) {
     const { reports, commands, fatal } = reporting({ boots });
-    await assert.rejects(reports.begin(), { code: "no-quorum" });
+    await assert.rejects(reports.announceStart(), { code: "no-quorum" });
     assert.deepEqual([commands, fatal.length], [[], 1]);
     assert.match(String(fatal[0]), /an older copy.*DELETE \/v1\/cluster\/nodes\/n1/);
   }
@@ -103,10 +103,10 @@ test("Reports: an older copy of a data directory ends its node, before anything 
 
 test("Reports: a directory that was copied while its node ran is older where a fence lies behind all it has staged", async () => {
   const { reports, commands, fatal } = reporting({ boots: 1 }, 501);
-  await assert.rejects(reports.begin(), { code: "no-quorum" });
+  await assert.rejects(reports.announceStart(), { code: "no-quorum" });
   assert.deepEqual([commands, fatal.length], [[], 1]);
   const { reports: sound, answers, fatal: none } = reporting({ boots: 1 }, 500);
-  const begun = sound.begin();
+  const begun = sound.announceStart();
   await turn();
   answers[0]?.();
   await begun;
@@ -116,7 +116,7 @@ test("Reports: a directory that was copied while its node ran is older where a f
 test("Reports: a node that was killed, or that came back in another life, is no older copy", async () => {
   for (const reported of [{ boots: 1 }, { boots: 9, life: 5 }]) {
     const { reports, answers, fatal } = reporting(reported);
-    const begun = reports.begin();
+    const begun = reports.announceStart();
     await turn();
     answers[0]?.();
     await begun;
@@ -151,8 +151,8 @@ test("Reports: a peer that has applied as much, and has not heard the last one, 
     applied: applied === undefined ? undefined : logIndex(applied),
   });
   const last = at(7, 100);
-  for (const heard of [at(6, 100), at(0, 900)]) assert.equal(isForgotten(heard, last), true, JSON.stringify(heard));
+  for (const heard of [at(6, 100), at(0, 900)]) assert.equal(peerLostReport(heard, last), true, JSON.stringify(heard));
   // It has heard it, is behind, speaks of another life of this node, or is of a release that does not say how far it was.
   for (const heard of [undefined, at(7, 100), at(6, 99), at(6, 900, 2), at(6, undefined)])
-    assert.equal(isForgotten(heard, last), false, JSON.stringify(heard));
+    assert.equal(peerLostReport(heard, last), false, JSON.stringify(heard));
 });

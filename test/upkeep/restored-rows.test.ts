@@ -18,11 +18,11 @@ for (const sizeBytes of [1000, 300_000]) {
     const lastAt = 1 - namedAt;
     // The backup says so; since then the file had moved to the other node.
     await cluster.node(namedAt).holder.discard([record.blob.blobId]);
-    cluster.node(lastAt).depot.start();
+    cluster.node(lastAt).service.start();
     let turns = 0;
     await cluster.until(() => ++turns > 300, "half a minute, in which the other has not compared its disk");
     assert.equal((await cluster.blobsOn(lastAt)).length, 1);
-    cluster.node(namedAt).depot.start();
+    cluster.node(namedAt).service.start();
     await cluster.untilWhole("moved", 1);
     assert.ok((await cluster.retrieve(lastAt, "moved")).equals(bytes));
   });

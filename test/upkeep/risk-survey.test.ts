@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId } from "../../node/base/ids.ts";
-import { atOnce } from "../../node/base/spare-time.ts";
+import { unthrottled } from "../../node/base/spare-time.ts";
 import type { CatalogReader } from "../../node/catalog/types.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
-import { RiskSurvey } from "../../node/upkeep/risk-survey.ts";
+import { RiskCounter } from "../../node/upkeep/risk-survey.ts";
 import { Files } from "../consensus/support/files.ts";
 import { groupOf } from "../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../support/in-process-log.ts";
@@ -19,7 +19,7 @@ async function surveyed() {
   const replication = new InProcessReplication(n1, log);
   const files = await Files.open({ id: n1, replicated: replication });
   let pages = 0;
-  const frozenCatalog = async (): Promise<CatalogSnapshot> => {
+  const snapshotCatalog = async (): Promise<CatalogSnapshot> => {
     const frozen = replication.catalog.snapshot();
     const range: CatalogReader["range"] = async (bounds) => {
       pages += 1;
@@ -30,12 +30,12 @@ async function surveyed() {
     return { ...frozen, range };
   };
   let meanwhile = async () => undefined as unknown;
-  const survey = new RiskSurvey({
-    group: replication,
-    frozenCatalog,
+  const survey = new RiskCounter({
+    cluster: replication,
+    snapshotCatalog,
     isSilent: () => false,
     clock: new ManualClock(),
-    pace: atOnce,
+    throttle: unthrottled,
     onFatal: (error) => assert.fail(String(error)),
   });
   return {

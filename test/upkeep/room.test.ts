@@ -5,9 +5,9 @@ import { parseFileName } from "../../node/catalog/names.ts";
 import { noNodeTotals } from "../../node/catalog/totals.ts";
 import type { FileRecord, MemberRecord } from "../../node/catalog/types.ts";
 import { chooseNodes } from "../../node/depot/choose-nodes.ts";
-import type { DepotOptions } from "../../node/depot/options.ts";
+import type { ServiceOptions } from "../../node/depot/options.ts";
 import { SpaceBudget } from "../../node/upkeep/disk/space-budget.ts";
-import { rankTakers } from "../../node/upkeep/replica-ranking.ts";
+import { rankCandidates } from "../../node/upkeep/replica-ranking.ts";
 import { DepotCluster, minFreeBytes, someBytes } from "../support/depot-cluster.ts";
 import { nodeStatus } from "../support/node-status.ts";
 
@@ -25,7 +25,7 @@ interface Case {
 
 /** Who says that n2 has room for a file: the disk itself, a door that deposits it, and the leader that has it repaired. */
 function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly boolean[] {
-  const heard = () => ({ status: nodeStatus(n2, { freeBytes }), lastSeenWallMs: 0, alive: true });
+  const gossipOf = () => ({ status: nodeStatus(n2, { freeBytes }), lastSeenWallMs: 0, alive: true });
   const totals = { nodes: new Map([[n2, { ...noNodeTotals, missingBytes }]]) };
   const budget = new SpaceBudget({ freeBytes: () => freeBytes - missingBytes, ...limits });
   const takes = () => {
@@ -37,13 +37,13 @@ function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly bo
     }
   };
   const replication = { members: () => members, totals: () => totals };
-  const options = { self: n1, replication, gossip: { of: heard }, limits, freeBytes: () => 0 };
+  const options = { self: n1, replication, gossip: { of: gossipOf }, limits, freeBytes: () => 0 };
   const blob = { blobId: newBlobId(), sizeBytes, sha256: "ab".repeat(32) as Sha256 };
-  const chosen = chooseNodes(options as unknown as DepotOptions, blob.blobId, sizeBytes, () => missingBytes);
+  const chosen = chooseNodes(options as unknown as ServiceOptions, blob.blobId, sizeBytes, () => missingBytes);
   const record = { clientId: newClientId(), name: parseFileName("f"), blob, replicas: 1 as ReplicaCount, holders: [] };
-  const known = { heard, limits, totals } as unknown as Parameters<typeof rankTakers>[2];
-  const { fit } = rankTakers(record as unknown as FileRecord, members, known);
-  return [takes(), chosen.takers.includes(n2), fit.includes(n2)];
+  const known = { gossipOf, limits, totals } as unknown as Parameters<typeof rankCandidates>[2];
+  const { fit } = rankCandidates(record as unknown as FileRecord, members, known);
+  return [takes(), chosen.candidates.includes(n2), fit.includes(n2)];
 }
 
 test("Room: disks, doors and the leader agree on who can take a replica", () => {

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { ReplicaCount } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { RulesChange } from "../../node/catalog/rules.ts";
-import { intendedFor, partName, uploadName } from "../../node/catalog/unfinished-uploads.ts";
-import { RuleWalk } from "../../node/upkeep/leader/rule-walk.ts";
+import { partName, targetNameAttributes, uploadName } from "../../node/catalog/unfinished-uploads.ts";
+import { LifecycleScanner } from "../../node/upkeep/leader/rule-walk.ts";
 import { chunksOf, DepotCluster } from "../support/depot-cluster.ts";
 import { nodeStatus } from "../support/node-status.ts";
 
@@ -14,18 +14,23 @@ const one = 1 as ReplicaCount;
 
 /** Three nodes, the first of which leads and carries out the rules of a client. */
 class Ruled {
-  readonly walk: RuleWalk;
+  readonly walk: LifecycleScanner;
   readonly cluster: DepotCluster;
 
   private constructor(cluster: DepotCluster) {
     this.cluster = cluster;
-    const heard = (node: string) => ({
+    const gossipOf = (node: string) => ({
       status: nodeStatus(node as never, { freeBytes: 1e9, takesBytes: true }),
       lastSeenWallMs: 0,
       alive: !cluster.isDown(node as never),
     });
     const { replication } = cluster.node(0);
-    this.walk = new RuleWalk({ group: replication, heard, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+    this.walk = new LifecycleScanner({
+      cluster: replication,
+      gossipOf,
+      limits: { minFreeBytes: 0 },
+      clock: cluster.clock,
+    });
   }
 
   static async start(): Promise<Ruled> {
@@ -34,7 +39,7 @@ class Ruled {
   }
 
   rule(folder: string, change: RulesChange) {
-    return this.cluster.node(0).depot.rules.set(this.cluster.grant, folder, change);
+    return this.cluster.node(0).service.rules.set(this.cluster.grant, folder, change);
   }
 
   /** What it orders until it rests: `edit a/1`. */
@@ -50,20 +55,25 @@ class Ruled {
   async beginUpload(upload: string, name: string): Promise<void> {
     const bytes = Buffer.from(upload);
     const { cluster } = this;
-    const { depot } = cluster.node(0);
-    const file = { declaredBytes: bytes.length, declaredSha256: undefined, bodyAwaited: false, grant: cluster.grant };
+    const { service } = cluster.node(0);
+    const file = {
+      declaredBytes: bytes.length,
+      declaredSha256: undefined,
+      expectsContinue: false,
+      grant: cluster.grant,
+    };
     const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
     for (const [hidden, attributes] of [
-      [uploadName(upload), intendedFor(name)] as const,
+      [uploadName(upload), targetNameAttributes(name)] as const,
       [partName(upload, 1)] as const,
     ])
-      await depot.deposit({
+      await service.deposit({
         ...file,
         name: hidden,
         body: chunksOf(bytes),
-        terms: { attributes },
+        metadata: { attributes },
         preconditions,
-        wantBody: () => undefined,
+        requestBody: () => undefined,
       });
   }
 
@@ -82,7 +92,7 @@ test("Rules: files get another count, and end, when they are old enough, each on
   }
   cluster.clock.advance(dayMs / 8); // past midnight
   const change = { later: { afterMs: 15 * dayMs, replicas: one }, removeAfterMs: 40 * dayMs };
-  const plan = await cluster.node(0).depot.rules.plan(cluster.grant, "logs/", change);
+  const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", change);
   assert.deepEqual(
     [plan.files, plan.removed, plan.recounted],
     [3, { files: 1, bytes: 6 }, { files: 2, bytesToCopy: 0, bytesToFree: 12 }],
@@ -117,7 +127,7 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
     for (const name of names) await cluster.deposit(down, name, Buffer.from(name));
     if (drained !== undefined) {
       const { id: node, replication } = cluster.node(drained);
-      await replication.propose({ type: "drain-member", node, life: replication.life, cancel: false });
+      await replication.propose({ type: "drain-member", node, life: replication.epoch, cancel: false });
     }
     cluster.takeDown(down);
     await ruled.rule("ruled/", { replicas: one });
@@ -185,7 +195,7 @@ test("Rules: uploads that are unfinished for too long end with their parts, by t
   await ruled.beginUpload("other", "photos/1");
   cluster.clock.advance(5 * dayMs);
   await ruled.beginUpload("young", "logs/1");
-  const plan = await cluster.node(0).depot.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
+  const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
   assert.equal(plan.uploads, 1);
   await ruled.rule("logs/", { endUploadsMs: 3 * dayMs });
   await ruled.rule("logs/kept/", { endUploadsMs: 0 });

@@ -4,7 +4,7 @@ import { DepositoError } from "../../node/base/errors.ts";
 import type { BlobId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/logger.ts";
 import { createMetrics } from "../../node/base/metrics.ts";
-import { atOnce } from "../../node/base/spare-time.ts";
+import { unthrottled } from "../../node/base/spare-time.ts";
 import { blobRange } from "../../node/catalog/keys.ts";
 import { readMeta } from "../../node/catalog/meta.ts";
 import type { ScrubProgress } from "../../node/storage/types.ts";
@@ -54,13 +54,13 @@ function scrubbing(places: readonly number[], disk: Disk, changes: Partial<Scrub
       },
     } as Partial<ScrubOptions["holder"]> as ScrubOptions["holder"],
     clock,
-    pace: atOnce,
+    throttle: unthrottled,
     logger: silentLogger,
     metrics,
     repair: { graceMs: 0, scrubIntervalHours: intervalMs / hourMs, maxMiBPerSecond: 1000 },
-    frozenCatalog: async () => catalog.snapshot(),
+    snapshotCatalog: async () => catalog.snapshot(),
     record: {
-      found: undefined,
+      saved: undefined,
       save: async (progress) => {
         saved.push(progress);
       },
@@ -69,7 +69,7 @@ function scrubbing(places: readonly number[], disk: Disk, changes: Partial<Scrub
       reported.push(`${blobId} ${how}`);
       return true;
     },
-    renew: async (blobId) => {
+    replaceUnreadable: async (blobId) => {
       reported.push(`${blobId} renewed`);
       return true;
     },
@@ -162,32 +162,32 @@ describe("Scrub", () => {
     await pass(first.clock, (hourMs * 25) / 256);
     assert.deepEqual(first.read, [blob(10), blob(20)]);
     await first.scrub.close();
-    const found = first.saved.at(-1);
-    assert.equal(found?.cursor, blob(20));
+    const saved = first.saved.at(-1);
+    assert.equal(saved?.cursor, blob(20));
     const late = new ManualClock();
     late.advance(hourMs / 2);
     const second = scrubbing(places, () => undefined, {
       clock: late,
-      record: { found, save: async () => undefined },
+      record: { saved, save: async () => undefined },
     });
     await pass(late, 1000);
     assert.deepEqual(second.read, [blob(30), blob(40)]);
-    assert.equal(second.scrub.progress.roundStartedAt, found?.roundStartedAt);
+    assert.equal(second.scrub.progress.roundStartedAt, saved?.roundStartedAt);
     await pass(late, hourMs / 2 + 1000);
-    assert.equal(second.scrub.progress.previousRoundStartedAt, found?.roundStartedAt);
+    assert.equal(second.scrub.progress.previousRoundStartedAt, saved?.roundStartedAt);
     await second.scrub.close();
   });
 
   test("goes on behind its cursor, and not from the beginning of its time, where the wall clock is behind after each restart", async () => {
-    let found: ScrubProgress = { roundStartedAt: 2e12, cursor: blob(1), previousRoundStartedAt: undefined };
+    let saved: ScrubProgress = { roundStartedAt: 2e12, cursor: blob(1), previousRoundStartedAt: undefined };
     const read: BlobId[] = [];
     for (let start = 0; start < 5; start++) {
       const { scrub, clock, ...seen } = scrubbing([50, 100, 150, 200], () => undefined, {
-        record: { found, save: async () => undefined },
+        record: { saved, save: async () => undefined },
       });
       await pass(clock, hourMs / 4);
       await scrub.close();
-      found = scrub.progress;
+      saved = scrub.progress;
       read.push(...seen.read);
     }
     assert.deepEqual(read, [50, 100, 150, 200].map(blob));
@@ -202,7 +202,7 @@ describe("Scrub", () => {
     assert.deepEqual(first.saved.at(-1), progress);
     const second = scrubbing([10, 20], () => undefined, {
       clock: first.clock,
-      record: { found: progress, save: async () => undefined },
+      record: { saved: progress, save: async () => undefined },
     });
     await pass(first.clock, hourMs / 4);
     assert.deepEqual(second.read, []);
@@ -276,14 +276,14 @@ describe("Scrub of a catalog", () => {
 describe("Scrub of a restored disk", () => {
   test("reads everything at once, from the start, whatever was verified before, and then says so", async () => {
     const done: number[] = [];
-    const found = { roundStartedAt: 1_700_000_000_000, cursor: blob(128), previousRoundStartedAt: undefined };
+    const saved = { roundStartedAt: 1_700_000_000_000, cursor: blob(128), previousRoundStartedAt: undefined };
     const { scrub, clock, read, reported } = scrubbing(
       [1, 2, 200, 255],
       (blobId) => {
         if (blobId === blob(200)) throw notFound;
       },
       {
-        record: { found, save: async () => undefined },
+        record: { saved, save: async () => undefined },
         onCompared: async () => {
           done.push(clock.monotonicMs());
         },

@@ -3,26 +3,26 @@ import { test } from "node:test";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type BlobId, type NodeId, type Staged, staged } from "../../node/base/ids.ts";
 import type { BlobRead } from "../../node/peers/types.ts";
-import { SmallPulls, type SmallPullsOptions } from "../../node/upkeep/disk/small-pulls.ts";
+import { PullBatcher, type PullBatcherOptions } from "../../node/upkeep/disk/small-pulls.ts";
 import { blobOf, rejectsWith, type TestBlob } from "../storage/blobs/builders.ts";
 
 const source = "n2" as NodeId;
 const other = "n3" as NodeId;
 
 /** Peers that have these blobs, and a disk with room for all; what was asked of both, by number of blobs. */
-function pullsOf(blobs: readonly TestBlob[], changes: Partial<SmallPullsOptions> = {}) {
+function pullsOf(blobs: readonly TestBlob[], changes: Partial<PullBatcherOptions> = {}) {
   const read: [NodeId, number][] = [];
   const stored: number[] = [];
-  const reading = new Map(blobs.map((blob) => [blob.facts.blobId, blob.bytes]));
-  const pulls = new SmallPulls({
-    held: async () => undefined,
+  const reading = new Map(blobs.map((blob) => [blob.info.blobId, blob.bytes]));
+  const pulls = new PullBatcher({
+    findLocal: async () => undefined,
     read: async function* (from, wanted) {
       read.push([from, wanted.length]);
       for (const { blobId } of wanted) yield readOf(reading.get(blobId));
     },
     store: async (group) => {
       stored.push(group.length);
-      return group.map(({ facts }, at) => ({ ...facts, staged: staged(at + 1) }));
+      return group.map(({ info }, at) => ({ ...info, staged: staged(at + 1) }));
     },
     ...changes,
   });
@@ -37,7 +37,7 @@ test("Small pulls: those of one moment are read with one call a source, and stor
   const blobs = Array.from({ length: 40 }, (_, at) => blobOf(at));
   const { pulls, read, stored } = pullsOf(blobs);
   const from = (at: number) => (at % 4 === 0 ? other : source);
-  await Promise.all(blobs.map(({ facts }, at) => pulls.pull(from(at), facts)));
+  await Promise.all(blobs.map(({ info }, at) => pulls.pull(from(at), info)));
   assert.deepEqual(Object.fromEntries(read), { [source]: 30, [other]: 10 });
   assert.deepEqual([read.length, stored.length], [2, 2]);
 });
@@ -54,8 +54,8 @@ test("Small pulls: while two calls to a source are under way, the next one gathe
     },
   });
   const all: Promise<Staged>[] = [];
-  for (const { facts } of blobs) {
-    all.push(pulls.pull(source, facts));
+  for (const { info } of blobs) {
+    all.push(pulls.pull(source, info));
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.deepEqual(begun, [1, 1]);
@@ -74,10 +74,10 @@ test("Small pulls: one that is gone, damaged or other bytes than its record says
     },
     store: async (group) => {
       stored.push(group.length);
-      return group.map(({ facts }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...facts, staged: staged(7) }));
+      return group.map(({ info }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...info, staged: staged(7) }));
     },
   });
-  const [gone, damaged, wrong, whole] = blobs.map(({ facts }) => pulls.pull(source, facts));
+  const [gone, damaged, wrong, whole] = blobs.map(({ info }) => pulls.pull(source, info));
   await Promise.all([
     rejectsWith("blob-not-found", gone as Promise<Staged>),
     rejectsWith("blob-damaged", damaged as Promise<Staged>),
@@ -91,19 +91,19 @@ test("Small pulls: what is here already is not asked for; where that cannot be t
   const [here, unknown, missing] = [10, 20, 30].map((size) => blobOf(size)) as [TestBlob, TestBlob, TestBlob];
   const asked: BlobId[] = [];
   const { pulls } = pullsOf([], {
-    held: async ({ blobId }) => {
-      if (blobId === unknown.facts.blobId) throw new DepositoError("internal-error", "too many open files");
-      return blobId === here.facts.blobId ? staged(9) : undefined;
+    findLocal: async ({ blobId }) => {
+      if (blobId === unknown.info.blobId) throw new DepositoError("internal-error", "too many open files");
+      return blobId === here.info.blobId ? staged(9) : undefined;
     },
     read: async function* (_from, wanted) {
       asked.push(...wanted.map(({ blobId }) => blobId));
       for (const { sizeBytes } of wanted) yield { bytes: Buffer.alloc(sizeBytes) };
     },
   });
-  const all = [here, unknown, missing].map(({ facts }) => pulls.pull(source, facts));
+  const all = [here, unknown, missing].map(({ info }) => pulls.pull(source, info));
   await rejectsWith("internal-error", all[1] as Promise<Staged>);
   assert.deepEqual([await all[0], await all[2]], [9, 1]);
-  assert.deepEqual(asked, [missing.facts.blobId]);
+  assert.deepEqual(asked, [missing.info.blobId]);
 });
 
 test("Small pulls: where there is no room for all of them, each that fits is kept", async () => {
@@ -112,10 +112,10 @@ test("Small pulls: where there is no room for all of them, each that fits is kep
     store: async (group) => {
       const sizeBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0);
       if (sizeBytes > 1000) throw new DepositoError("not-enough-space", "the disk is almost full");
-      return group.map(({ facts }) => ({ ...facts, staged: staged(1) }));
+      return group.map(({ info }) => ({ ...info, staged: staged(1) }));
     },
   });
-  const [first, large, last] = blobs.map(({ facts }) => pulls.pull(source, facts));
+  const [first, large, last] = blobs.map(({ info }) => pulls.pull(source, info));
   await rejectsWith("not-enough-space", large as Promise<Staged>);
   assert.deepEqual([await first, await last], [1, 1]);
 });
@@ -131,8 +131,8 @@ test("Small pulls: a source that breaks off in the middle keeps what arrived, an
     },
   });
   const all: Promise<string>[] = [];
-  for (const [at, { facts }] of blobs.entries()) {
-    const told = pulls.pull(source, facts).then(
+  for (const [at, { info }] of blobs.entries()) {
+    const told = pulls.pull(source, info).then(
       () => "here",
       (error: DepositoError) => error.code,
     );

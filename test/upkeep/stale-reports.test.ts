@@ -14,13 +14,13 @@ beforeEach(async (t) => {
 
 /** From now on each node announces its start, and looks after its replicas. */
 function startNodes(): void {
-  for (const { depot } of cluster.nodes) depot.start();
+  for (const { service } of cluster.nodes) service.start();
 }
 
 test("Reconcile: each start of a node is reported, also where there is nothing else to report", async () => {
   startNodes();
   const isReported = ({ id, replication }: DepotNode) =>
-    readLastReport(replication.catalog, id)?.life === replication.life;
+    readLastReport(replication.catalog, id)?.life === replication.epoch;
   await cluster.until(() => cluster.nodes.every(isReported), "the group has heard of every start");
 });
 
@@ -35,7 +35,7 @@ test("Reconcile: a node deletes nothing before no report of an earlier start of 
       throw new DepositoError("no-quorum", "no answer");
     };
   startNodes();
-  await cluster.node(0).depot.remove(parseFileName("early"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.node(0).service.remove(parseFileName("early"), { ...noPreconditions, grant: cluster.grant });
   await cluster.until(() => asked >= 6, "every node asked twice");
   assert.equal(await cluster.blobCount(), 3);
   isHeld = false;
@@ -64,7 +64,7 @@ test("Reconcile: a replica that a report of an earlier start saved is not delete
   const own = record.holders.find(({ node }) => node === id);
   assert.ok(own?.state === "present");
   const reports = [{ type: "made", blobId: record.blob.blobId, staged: own.staged }] as const;
-  await replication.propose({ type: "report-replicas", node: id, life: replication.life, position: 0, reports });
+  await replication.propose({ type: "report-replicas", node: id, life: replication.epoch, position: 0, reports });
   hold.resolve();
   await cluster.untilWhole("saved", 3);
   assert.deepEqual(
@@ -81,7 +81,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
   const owner = cluster.nodes.find(({ id }) => id === own?.node);
   assert.ok(own?.state === "present" && owner !== undefined);
   const { id: node, replication } = owner;
-  const { life } = replication;
+  const { epoch } = replication;
   const hold = Promise.withResolvers<void>();
   replication.interfere = async (command, order) => {
     if (command.type === "report-replicas" && command.reports.length === 0) await hold.promise;
@@ -98,7 +98,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
   await replication.propose({
     type: "report-replicas",
     node,
-    life,
+    life: epoch,
     position: 0,
     reports: [{ type: "lost", blobId }],
   });
@@ -107,11 +107,11 @@ test("Reconcile: a node without room does not give up a replica that a report of
   await replication.propose({
     type: "report-replicas",
     node,
-    life,
+    life: epoch,
     position: 1,
     reports: [{ type: "made", blobId, staged }],
   });
-  await replication.propose({ type: "collection-fence", node, life, upTo: staged });
+  await replication.propose({ type: "collection-fence", node, life: epoch, upTo: staged });
   await cluster.recount("crowded", 1);
   cluster.freeBytes.set(node, 0);
   hold.resolve();
@@ -131,7 +131,7 @@ test("Garbage collection: a replica that was made anew while others were looked 
     records.push((await cluster.deposit(0, name, someBytes(1000), { replicas: 3 })).record);
   const [first, second] = records.map(({ blob }) => blob.blobId).sort();
   assert.ok(first !== undefined && second !== undefined);
-  const { id: node, holder, depot, replication } = cluster.node(1);
+  const { id: node, holder, service, replication } = cluster.node(1);
   await holder.discard([first, second]);
   const hold = Promise.withResolvers<void>();
   let looks = 0;
@@ -144,7 +144,7 @@ test("Garbage collection: a replica that was made anew while others were looked 
   const reports = () =>
     replication.proposed.flatMap((command) => (command.type === "report-replicas" ? command.reports : []));
   const timesLost = () => reports().filter(({ type, blobId }) => type === "lost" && blobId === first).length;
-  depot.reportLost({ blobId: first, how: "gone" });
+  service.reportLost({ blobId: first, how: "gone" });
   await cluster.until(() => timesLost() === 1 && stateOf(first) === "present", "a reader has the first made anew");
   hold.resolve();
   await cluster.until(() => reports().some(({ blobId }) => blobId === second), "the second is reported");

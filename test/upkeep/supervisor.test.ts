@@ -22,7 +22,7 @@ import type { Founding, ReplicaReport } from "../../node/catalog/types.ts";
 import type { Gossip } from "../../node/consensus/types.ts";
 import type { NodeStatus } from "../../node/peers/status.ts";
 import { encodeConfiguration } from "../../node/raft/configuration.ts";
-import type { WantedMembers } from "../../node/raft/types.ts";
+import type { DesiredMembers } from "../../node/raft/types.ts";
 import { Supervisor } from "../../node/upkeep/leader/supervisor.ts";
 import { groupOf, member, registerClient } from "../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../support/in-process-log.ts";
@@ -50,7 +50,7 @@ class Supervised {
   readonly clock = new ManualClock();
   readonly fatal: unknown[] = [];
   readonly said: unknown[] = [];
-  readonly wanted: WantedMembers[] = [];
+  readonly wanted: DesiredMembers[] = [];
   readonly #log: InProcessLog;
   readonly replication: InProcessReplication;
   readonly #clientId = newClientId();
@@ -62,14 +62,14 @@ class Supervised {
     this.replication = new InProcessReplication(n1, this.#log);
     this.supervisor = new Supervisor({
       self: n1,
-      group: Object.assign(this.replication, {
-        changeMembership: (wanted: WantedMembers) => {
+      cluster: Object.assign(this.replication, {
+        changeMembership: (wanted: DesiredMembers) => {
           this.wanted.push(wanted);
           this.#log.append(encodeConfiguration({ ...wanted, outgoing: [], learnersNext: [] }), "configuration");
           return undefined;
         },
       }),
-      heard: (node) => this.heard(node),
+      gossipOf: (node) => this.heard(node),
       graceMs,
       limits: { minFreeBytes: 0 },
       clock: this.clock,
@@ -95,7 +95,7 @@ class Supervised {
       contentType: undefined,
       replicas: 1 as ReplicaCount,
       defaultReplicas: 1 as ReplicaCount,
-      copies: [{ node: on, life: this.replication.life, staged: staged(1) }],
+      copies: [{ node: on, life: this.replication.epoch, staged: staged(1) }],
       ranking: [],
       preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
       at: 1,
@@ -133,7 +133,7 @@ class Supervised {
     await this.replication.propose({
       type: "report-replicas",
       node,
-      life: this.replication.life,
+      life: this.replication.epoch,
       position,
       reports: [report],
     });
@@ -258,7 +258,7 @@ describe("membership supervisor", () => {
     const blobId = await group.deposit(n1);
     await group.report(n1, { type: "lost", blobId });
     await group.leave(n3);
-    await group.replication.propose({ type: "note-away", node: n3, life: group.replication.life, away: true });
+    await group.replication.propose({ type: "note-away", node: n3, life: group.replication.epoch, away: true });
     group.supervisor.start();
     await group.pass(30);
     assert.ok(!group.proposed.includes("forget-member"));

@@ -3,7 +3,7 @@ import { afterEach, test } from "node:test";
 import { logIndex, type NodeId, newBlobId, newClientId, type ReplicaCount, type Sha256 } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/names.ts";
 import type { FileRecord, MemberRecord } from "../../node/catalog/types.ts";
-import { rankTakers } from "../../node/upkeep/replica-ranking.ts";
+import { rankCandidates } from "../../node/upkeep/replica-ranking.ts";
 import { DepotCluster, someBytes } from "../support/depot-cluster.ts";
 import { unreachable } from "../support/in-process-peers.ts";
 import { nodeStatus } from "../support/node-status.ts";
@@ -56,9 +56,13 @@ test("Zones: a replica that is being made counts for its zone: the next one is m
         { node: "n2", state: "missing", lane: "repair" },
       ],
     } as unknown as FileRecord;
-    const heard = (node: NodeId) => ({ status: nodeStatus(node, { freeBytes: 1e12 }), lastSeenWallMs: 0, alive: true });
-    const known = { heard, totals: { nodes: new Map() }, limits: { minFreeBytes: 1000 } };
-    const { fit } = rankTakers(record, members, known as unknown as Parameters<typeof rankTakers>[2]);
+    const gossipOf = (node: NodeId) => ({
+      status: nodeStatus(node, { freeBytes: 1e12 }),
+      lastSeenWallMs: 0,
+      alive: true,
+    });
+    const known = { gossipOf, totals: { nodes: new Map() }, limits: { minFreeBytes: 1000 } };
+    const { fit } = rankCandidates(record, members, known as unknown as Parameters<typeof rankCandidates>[2]);
     assert.equal(fit[0], "n2");
     assert.ok(["n4", "n5"].includes(fit[1] ?? ""));
   }

@@ -5,17 +5,17 @@ import { refuseDestruction } from "../destruction.ts";
 import type { Draft } from "../draft.ts";
 import type { FileName } from "../names.ts";
 import { refuse } from "../preconditions.ts";
-import { type PublicationChange, type PublicTerms, readOwner } from "../publications.ts";
+import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../publications.ts";
 import { migrateBucket } from "../released/migrate.ts";
 import { refuseByCount } from "../replica-count.ts";
-import { markOfRules, type Rules, type RulesChange, withVersionsKept } from "../rules.ts";
+import { type Rules, type RulesChange, rulesDigest, withVersionsKept } from "../rules.ts";
 import { readClient, readFile, readMembers } from "../tables.ts";
 import type { Command, CommandOf, Outcome } from "../types.ts";
 import { exposes } from "../visibility.ts";
-import { bucketOf, type Folder, patched } from "./folder.ts";
+import { applyPatch, bucketOf, type Folder } from "./folder.ts";
 import { withHistorySince } from "./history-reach.ts";
 import { foldersIn, readFolder, rulesIn } from "./lookup.ts";
-import { noteArrival, putFolders } from "./write.ts";
+import { cancelBucketDeletion, putFolders } from "./write.ts";
 
 export type FolderCommand = Extract<
   Command,
@@ -40,7 +40,7 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   const rows = withHistory(draft, command, decision);
   migrateBucket(draft, index, clientId, bucketOf(folder));
   putFolders(draft, index, clientId, rows);
-  if (command.type !== "delete-bucket") noteArrival(draft, index, clientId, folder);
+  if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
   // The empty file that earlier releases made for a bucket goes with it.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
@@ -62,12 +62,12 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
     case "set-bucket-rules":
       return setBucketRules(draft, command);
     case "set-publication": {
-      const { type: _, clientId, folder: __, provenBy: ___, keepsAnswer: ____, blocks: _____, ...change } = command;
+      const { type: _, clientId, folder: __, provenBy: ___, storesResponse: ____, blocks: _____, ...change } = command;
       return change.name === null ? unpublish(draft, clientId, before) : publish(draft, index, before, change);
     }
     case "set-bucket": {
       const { createdAt = command.at } = before;
-      return [{ ...before, createdAt, settings: patched(before.settings, command.change) }];
+      return [{ ...before, createdAt, settings: applyPatch(before.settings, command.change) }];
     }
     case "create-bucket":
       return createBucket(draft, index, command);
@@ -77,9 +77,9 @@ function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Deci
 }
 
 function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">): Decision {
-  const { type: _, clientId: __, folder: ___, provenBy: ____, keepsAnswer: _____, at: ______, ...change } = command;
+  const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, at: ______, ...change } = command;
   const members = readMembers(draft);
-  const rules = patched<Rules>(before.rules, change);
+  const rules = applyPatch<Rules>(before.rules, change);
   return (
     refuseByCount(change.replicas ?? undefined, members) ??
     refuseByCount(change.later?.replicas, members) ??
@@ -97,12 +97,12 @@ export function refuseByVersioning(after: Rules | undefined, change: RulesChange
 /** A lifecycle configuration is the rules of several folders, which change together. */
 function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
   const before = foldersIn(draft, clientId, folder);
-  if (markOfRules(rulesIn(before)) !== seen)
+  if (rulesDigest(rulesIn(before)) !== seen)
     return refuse("precondition-failed", "the rules were changed meanwhile: read them again");
-  const after = new Map<string, Folder>(before.map((each) => [each.prefix, { ...each, rules: undefined }]));
-  for (const { folder: prefix, ...its } of rules) {
+  const after = new Map<string, Folder>(before.map((row) => [row.prefix, { ...row, rules: undefined }]));
+  for (const { folder: prefix, ...folderFields } of rules) {
     if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
-    after.set(prefix, { ...after.get(prefix), prefix, rules: its });
+    after.set(prefix, { ...after.get(prefix), prefix, rules: folderFields });
   }
   return [...after.values()];
 }
@@ -110,11 +110,13 @@ function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: Command
 /** The first client that asks for a public name has it. */
 function publish(draft: Draft, index: LogIndex, before: Folder, change: PublicationChange): Decision {
   const { name } = change;
-  if (typeof name === "string" && name !== before.publication?.name && readOwner(draft, name) !== undefined)
+  if (typeof name === "string" && name !== before.publication?.name && readPublicNameOwner(draft, name) !== undefined)
     return refuse("precondition-failed", `the public name ${name} is taken`);
-  const { name: kept, ...access }: Partial<PublicTerms> = patched<PublicTerms>(before.publication, change) ?? {};
+  const { name: publicName, ...access }: Partial<PublicationSettings> =
+    applyPatch<PublicationSettings>(before.publication, change) ?? {};
   // Where nothing is public any more, the name is free again.
-  const publication = kept === undefined || Object.keys(access).length === 0 ? undefined : { name: kept, ...access };
+  const publication =
+    publicName === undefined || Object.keys(access).length === 0 ? undefined : { name: publicName, ...access };
   if (publication?.readsMarked !== true) return [{ ...before, publication, aclEpoch: undefined }];
   return [{ ...before, publication, aclEpoch: before.publication?.readsMarked === true ? before.aclEpoch : index }];
 }
@@ -122,12 +124,12 @@ function publish(draft: Draft, index: LogIndex, before: Folder, change: Publicat
 /** Afterwards nothing in the folder is public, so this ends the publications below it too. */
 function unpublish(draft: Draft, clientId: ClientId, { prefix }: Folder): Decision {
   const published = foldersIn(draft, clientId, bucketOf(prefix)).filter(({ publication }) => publication !== undefined);
-  const above = published.find((each) => !each.prefix.startsWith(prefix) && exposes(each, prefix));
+  const above = published.find((row) => !row.prefix.startsWith(prefix) && exposes(row, prefix));
   if (above !== undefined)
     return refuse("forbidden", `${prefix} is public because ${above.prefix} is: unpublish that, or move the files out`);
   return published
-    .filter((each) => each.prefix.startsWith(prefix))
-    .map((each) => ({ ...each, publication: undefined, aclEpoch: undefined }));
+    .filter((row) => row.prefix.startsWith(prefix))
+    .map((row) => ({ ...row, publication: undefined, aclEpoch: undefined }));
 }
 
 /** A bucket that has settings already stays as it is. */

@@ -8,13 +8,13 @@
  * `decide` reads single rows only, so the second table is how it finds the folders over a name.
  */
 import type { LogIndex } from "../../base/ids.ts";
-import { decodeFields, encodeFields, listOf, markOf, textOf } from "../fields.ts";
-import { choice, logIndex, many, same, whole } from "../layouts.ts";
+import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../fields.ts";
+import { choice, integer, logIndex, repeated, verbatim } from "../layouts.ts";
 import { maxAttributeLength } from "../limits.ts";
 import { maxNameBytes } from "../names.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull } from "../optional-fields.ts";
-import { type PublicTerms, publicTerms } from "../publications.ts";
-import { type Rules, ruleKinds } from "../rules.ts";
+import { type PublicationSettings, publicationFields } from "../publications.ts";
+import { type Rules, ruleFields } from "../rules.ts";
 import type { WallMs } from "../types.ts";
 
 /** What blocks a bucket from becoming public, by S3's names. */
@@ -48,7 +48,7 @@ export type BucketChange = OrNull<BucketSettings>;
 export interface Folder {
   readonly prefix: string;
   readonly rules?: Rules | undefined;
-  readonly publication?: PublicTerms | undefined;
+  readonly publication?: PublicationSettings | undefined;
   /** The entry that turned public ACLs on; left out if that was before level 4. See `visibility.ts`. */
   readonly aclEpoch?: LogIndex | undefined;
   /** Set where the bucket was created, or given settings, by S3. */
@@ -61,8 +61,8 @@ export interface Folder {
 }
 
 const level = 4;
-const text = (maxLength: number) => same((value) => textOf(value, maxLength));
-const pairs = many(many(text(maxAttributeLength)));
+const text = (maxLength: number) => verbatim((value) => textOf(value, maxLength));
+const pairs = repeated(repeated(text(maxAttributeLength)));
 const settingDefinitions: Definitions<BucketSettings> = {
   tags: {
     number: 1,
@@ -72,8 +72,8 @@ const settingDefinitions: Definitions<BucketSettings> = {
   },
   cors: { number: 2, level, ...text(maxCorsLength) },
   ownership: { number: 3, level, ...choice(ownerships) },
-  blocks: { number: 4, level, ...many(choice(publicBlocks)) },
-  isSuspended: { number: 5, level, ...same(markOf) },
+  blocks: { number: 4, level, ...repeated(choice(publicBlocks)) },
+  isSuspended: { number: 5, level, ...verbatim(flagOf) },
 };
 
 /** A value that consists of optional fields, as one field of a row or a command. */
@@ -85,13 +85,13 @@ export const bucketSettingsField = nested(new OptionalFields(settingDefinitions)
 export const bucketChangeField = nested(new OptionalFields(orNull(settingDefinitions)));
 
 const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
-  rules: { number: 1, ...nested(ruleKinds) },
-  publication: { number: 2, ...nested(publicTerms) },
+  rules: { number: 1, ...nested(ruleFields) },
+  publication: { number: 2, ...nested(publicationFields) },
   aclEpoch: { number: 3, level, ...logIndex },
-  createdAt: { number: 4, level, ...whole },
+  createdAt: { number: 4, level, ...integer },
   settings: { number: 5, ...bucketSettingsField },
   unchangedSince: { number: 6, level, ...logIndex },
-  historySince: { number: 7, level, ...whole },
+  historySince: { number: 7, level, ...integer },
 });
 
 /** Undefined: nothing is set, so the folder has no row. */
@@ -118,7 +118,7 @@ export function bucketOf(name: string): string {
 }
 
 /** `before` with `change`, in which null removes a field; undefined if no field is left. */
-export function patched<T extends object>(before: T | undefined, change: OrNull<T>): T | undefined {
+export function applyPatch<T extends object>(before: T | undefined, change: OrNull<T>): T | undefined {
   const given = Object.entries(change).filter(([, value]) => value !== undefined);
   const fields = Object.entries({ ...before, ...Object.fromEntries(given) }).filter(([, value]) => value !== null);
   return fields.length === 0 ? undefined : (Object.fromEntries(fields) as T);

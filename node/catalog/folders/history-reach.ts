@@ -2,42 +2,46 @@
 import type { WallMs } from "../types.ts";
 import type { Folder } from "./folder.ts";
 
-const keptMs = (folder: Folder | undefined): number | undefined => folder?.rules?.keepFormerMs;
+const retentionMsOf = (folder: Folder | undefined): number | undefined => folder?.rules?.keepFormerMs;
 
 /** The innermost folder over a name that says how long its history is kept. */
-function keeperOf(folders: Iterable<Folder>, name: string): Folder | undefined {
-  let keeper: Folder | undefined;
-  for (const each of folders)
+function retentionFolderOf(folders: Iterable<Folder>, name: string): Folder | undefined {
+  let innermost: Folder | undefined;
+  for (const row of folders)
     if (
-      keptMs(each) !== undefined &&
-      name.startsWith(each.prefix) &&
-      each.prefix.length >= (keeper?.prefix.length ?? 0)
+      retentionMsOf(row) !== undefined &&
+      name.startsWith(row.prefix) &&
+      row.prefix.length >= (innermost?.prefix.length ?? 0)
     )
-      keeper = each;
-  return keeper;
+      innermost = row;
+  return innermost;
 }
 
 /** What ended before this time may have left no trace under the name. */
-export function completeSince(folders: Iterable<Folder>, name: string, nowMs: WallMs): WallMs {
-  const keeper = keeperOf(folders, name);
-  return Math.max(nowMs - (keptMs(keeper) ?? 0), keeper?.historySince ?? 0);
+export function historyCompleteSince(folders: Iterable<Folder>, name: string, nowMs: WallMs): WallMs {
+  const innermost = retentionFolderOf(folders, name);
+  return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
 }
 
 /** The rows to write for a change of rules at `at`. `before`: all folders over the changed ones, and these themselves. */
 export function withHistorySince(before: readonly Folder[], changed: readonly Folder[], at: WallMs): readonly Folder[] {
-  const byPrefix = (folders: readonly Folder[]) => new Map(folders.map((each) => [each.prefix, each]));
+  const byPrefix = (folders: readonly Folder[]) => new Map(folders.map((row) => [row.prefix, row]));
   const [old, written, after] = [byPrefix(before), byPrefix(changed), byPrefix([...before, ...changed])];
-  const note = (folder: Folder, historySince: WallMs | undefined) => {
+  const setHistorySince = (folder: Folder, historySince: WallMs | undefined) => {
     for (const rows of [written, after]) rows.set(folder.prefix, { ...folder, historySince });
   };
-  const ruled = changed.filter((each) => keptMs(each) !== keptMs(old.get(each.prefix)));
-  for (const folder of ruled)
-    note(folder, keptMs(folder) === undefined ? undefined : completeSince(before, folder.prefix, at));
+  const retentionChanged = changed.filter((row) => retentionMsOf(row) !== retentionMsOf(old.get(row.prefix)));
+  for (const folder of retentionChanged)
+    setHistorySince(
+      folder,
+      retentionMsOf(folder) === undefined ? undefined : historyCompleteSince(before, folder.prefix, at),
+    );
   // A folder whose rule is removed may have no row left, so the folder that takes over records the gap.
-  for (const { prefix } of ruled.filter((each) => keptMs(each) === undefined)) {
-    const heir = keeperOf(after.values(), prefix);
-    const since = completeSince(before, prefix, at);
-    if (heir !== undefined && since > completeSince([heir], prefix, at)) note(heir, since);
+  for (const { prefix } of retentionChanged.filter((row) => retentionMsOf(row) === undefined)) {
+    const successor = retentionFolderOf(after.values(), prefix);
+    const since = historyCompleteSince(before, prefix, at);
+    if (successor !== undefined && since > historyCompleteSince([successor], prefix, at))
+      setHistorySince(successor, since);
   }
   return [...written.values()];
 }

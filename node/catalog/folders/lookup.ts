@@ -3,27 +3,27 @@ import type { ClientId } from "../../base/ids.ts";
 import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../keys.ts";
 import { isHidden } from "../names.ts";
 import { type PublicName, readPublications, readPublicName } from "../publications.ts";
-import { hasReleasedRows, markedBucket, releasedFolders } from "../released/folders.ts";
-import { Remembered } from "../remembered.ts";
+import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "../released/folders.ts";
+import { DecodeCache } from "../remembered.ts";
 import { type FileRules, type FolderRules, readRules, rulesFor } from "../rules.ts";
 import { readClient } from "../tables.ts";
 import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../types.ts";
 import { bucketOf, decodeFolder, decodePrefixes, type Folder } from "./folder.ts";
 
-const rowsAtOnce = 256;
-const folders = new Remembered<Folder>();
-const indexes = new Remembered<readonly string[]>();
+const pageRows = 256;
+const folders = new DecodeCache<Folder>();
+const indexes = new DecodeCache<readonly string[]>();
 
 /** The stored row alone. */
 export function readFolderRow(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
   const value = view.get(folderKey(clientId, prefix));
-  return value === undefined ? undefined : folders.of(value, () => decodeFolder(prefix, value));
+  return value === undefined ? undefined : folders.getOrDecode(value, () => decodeFolder(prefix, value));
 }
 
 /** The prefixes with rows in a bucket, in the order of their bytes. */
 export function readPrefixes(view: CatalogView, clientId: ClientId, bucket: string): readonly string[] {
   const value = view.get(folderIndexKey(clientId, bucket));
-  return value === undefined ? [] : indexes.of(value, () => decodePrefixes(value));
+  return value === undefined ? [] : indexes.getOrDecode(value, () => decodePrefixes(value));
 }
 
 /** The configured folders of a bucket that `isWanted` chooses, the bucket's own first. */
@@ -34,13 +34,13 @@ export function foldersIn(
   isWanted: (prefix: string) => boolean = () => true,
 ): readonly Folder[] {
   const prefixes = readPrefixes(view, clientId, bucket);
-  if (prefixes.length === 0 && hasReleasedRows(view))
-    return releasedFolders(view, clientId, bucket).filter(({ prefix }) => isWanted(prefix));
+  if (prefixes.length === 0 && hasLegacyRows(view))
+    return legacyFolders(view, clientId, bucket).filter(({ prefix }) => isWanted(prefix));
   return prefixes.filter(isWanted).flatMap((prefix) => readFolderRow(view, clientId, prefix) ?? []);
 }
 
 export function readFolder(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
-  return foldersIn(view, clientId, bucketOf(prefix), (each) => each === prefix)[0];
+  return foldersIn(view, clientId, bucketOf(prefix), (candidate) => candidate === prefix)[0];
 }
 
 /** The folder that is published under a name. */
@@ -51,7 +51,7 @@ export function publishedFolder(
   const row = readPublicName(view, name);
   if (row === undefined) return undefined;
   const { clientId } = row;
-  const prefix = row.folder ?? readPublications(view, clientId).find((each) => each.name === name)?.folder;
+  const prefix = row.folder ?? readPublications(view, clientId).find((candidate) => candidate.name === name)?.folder;
   const folder = prefix === undefined ? undefined : readFolder(view, clientId, prefix);
   return folder && { clientId, folder };
 }
@@ -65,32 +65,32 @@ export function rulesOf(view: CatalogView, { clientId, name }: Pick<FileRecord, 
 export function rulesOfClient(view: CatalogView, client: ClientRecord | undefined, name: string): FileRules {
   if (client?.folders === undefined || isHidden(name)) return rulesFor(readRules(view, client), name);
   const { clientId } = client;
-  const over: FolderRules[] = [];
+  const enclosing: FolderRules[] = [];
   const bucket = bucketOf(name);
-  for (const level of bucket === "" ? [""] : ["", bucket])
-    for (const prefix of readPrefixes(view, clientId, level)) {
+  for (const indexBucket of bucket === "" ? [""] : ["", bucket])
+    for (const prefix of readPrefixes(view, clientId, indexBucket)) {
       const rules = name.startsWith(prefix) ? readFolderRow(view, clientId, prefix)?.rules : undefined;
-      if (rules !== undefined) over.push({ folder: prefix, ...rules });
+      if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
     }
-  return rulesFor(over, name);
+  return rulesFor(enclosing, name);
 }
 
 /** All configured folders of a client, in the order of their prefixes; a bucket that only a marker file stands for is left out. */
 export async function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
-  if (readClient(catalog, clientId)?.folders === undefined) return releasedFolders(catalog, clientId);
+  if (readClient(catalog, clientId)?.folders === undefined) return legacyFolders(catalog, clientId);
   const found: Folder[] = [];
   for (let range = folderRange(clientId); ; ) {
-    const rows = await catalog.range({ ...range, limit: rowsAtOnce });
+    const rows = await catalog.range({ ...range, limit: pageRows });
     for (const { key, value } of rows) found.push(decodeFolder(textAfterClient(key), value));
     const last = rows.at(-1);
-    if (last === undefined || rows.length < rowsAtOnce) return found;
+    if (last === undefined || rows.length < pageRows) return found;
     range = { ...range, from: keyAfter(last.key) };
   }
 }
 
 /** The rules among some folders. */
-export function rulesIn(some: readonly Folder[]): readonly FolderRules[] {
-  return some.flatMap(({ prefix, rules }) => (rules === undefined ? [] : { folder: prefix, ...rules }));
+export function rulesIn(rows: readonly Folder[]): readonly FolderRules[] {
+  return rows.flatMap(({ prefix, rules }) => (rules === undefined ? [] : { folder: prefix, ...rules }));
 }
 
 /** Up to `limit` buckets that have rows, begin with `prefix` and follow `after`, each with its `/`. */
@@ -107,5 +107,5 @@ export async function configuredBuckets(
 /** Whether the bucket exists by its settings, whatever files it has. */
 export function isConfigured(view: CatalogView, clientId: ClientId, bucket: string): boolean {
   if (readPrefixes(view, clientId, bucket).length > 0) return true;
-  return hasReleasedRows(view) && markedBucket(view, clientId, bucket) !== undefined;
+  return hasLegacyRows(view) && bucketFromMarkerFile(view, clientId, bucket) !== undefined;
 }

@@ -52,7 +52,7 @@ function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | unde
 }
 
 /** A file, a delete marker or a setting arrives under this name, which calls off a deletion of its bucket that is being prepared. */
-export function noteArrival(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
+export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
   const bucket = bucketBeingDeleted(draft, clientId, name);
   if (bucket !== undefined) putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });
 }

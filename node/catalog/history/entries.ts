@@ -12,8 +12,8 @@
  */
 import { hash } from "node:crypto";
 import { type BlobId, type ClientId, type Version, version } from "../../base/ids.ts";
-import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, optionalOf, wholeOf } from "../fields.ts";
-import { choice, type Field, optional, rowOf, same, whole } from "../layouts.ts";
+import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, optionalOf } from "../fields.ts";
+import { choice, type Field, integer, optional, rowOf, verbatim } from "../layouts.ts";
 import type { FileName } from "../names.ts";
 import { fileNameOf } from "../row-codec.ts";
 import type { FileRules } from "../rules.ts";
@@ -31,7 +31,7 @@ export interface EntryRef {
   readonly position: Version;
 }
 
-interface EventFacts {
+interface EventBase {
   readonly clientId: ClientId;
   readonly name: FileName;
   readonly position: Version;
@@ -44,21 +44,21 @@ interface EventFacts {
 }
 
 /** From `at` on the name had no file. */
-export interface Marker extends EventFacts {
+export interface DeleteMarker extends EventBase {
   readonly type: "marker";
   /** Set where the file was not deleted but moved, which S3 cannot tell apart. */
   readonly movedTo: FileName | undefined;
 }
 
 /** Stands in the place of a version that the name held from `since` to `at`, and that is the entry `to` now. */
-export interface Moved extends EventFacts {
+export interface MoveEvent extends EventBase {
   readonly type: "moved";
   readonly since: WallMs;
   readonly to: { readonly name: FileName; readonly position: Version };
 }
 
 /** An entry without bytes. */
-export type HistoryEvent = Marker | Moved;
+export type HistoryEvent = DeleteMarker | MoveEvent;
 export type HistoryEntry =
   | HistoryEvent
   | { readonly type: "version"; readonly name: FileName; readonly position: Version; readonly record: FileRecord };
@@ -70,17 +70,21 @@ export interface MarkerPositions {
   readonly null: Version | undefined;
 }
 
-const position: Field<Version> = same((value) => version(wholeOf(value)));
-const name = same(fileNameOf);
+const position: Field<Version> = verbatim((value) => version(integerOf(value)));
+const name = verbatim(fileNameOf);
 const common = {
   id: { write: uuidToBytes, read: idOf<BlobId> },
-  at: whole,
-  namedAt: optional(whole),
+  at: integer,
+  namedAt: optional(integer),
   s3Version: optional(choice(["own", "null", "over"] as const)),
 };
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
-const markerRow = rowOf<Stored<Marker>>({ ...common, movedTo: optional(name) });
-const movedRow = rowOf<Stored<Moved>>({ ...common, since: whole, to: rowOf<Moved["to"]>({ name, position }) });
+const markerRow = rowOf<Stored<DeleteMarker>>({ ...common, movedTo: optional(name) });
+const movedRow = rowOf<Stored<MoveEvent>>({
+  ...common,
+  since: integer,
+  to: rowOf<MoveEvent["to"]>({ name, position }),
+});
 export const entryRefField = rowOf<EntryRef>({ type: choice(entryTypes), position });
 
 export function encodeEvent(event: HistoryEvent): Uint8Array {
@@ -113,12 +117,12 @@ export function readEvent(
 }
 
 /** The value of an event's row in the table by age. That of a version is empty, since its blob's row names it. */
-export function encodeEventEnding({ name, type, position }: HistoryEvent): Uint8Array {
+export function encodeEventExpiry({ name, type, position }: HistoryEvent): Uint8Array {
   return encodeFields([name, entryTypes.indexOf(type), position]);
 }
 
 /** The event that a row of the table by age stands for; undefined if it stands for a version. */
-export function eventRefOfEnding({ value }: Row): (EntryRef & { readonly name: FileName }) | undefined {
+export function eventRefOfExpiryRow({ value }: Row): (EntryRef & { readonly name: FileName }) | undefined {
   return decodeFields(value, "catalog-damaged", "an ending", (fields) => {
     if (fields.length === 0) return undefined;
     const [text, type, at] = fieldsOf(fields, 3);
@@ -130,8 +134,8 @@ export function readMarkerPositions(view: CatalogView, clientId: ClientId, name:
   const value = view.get(markersKey(clientId, name));
   if (value === undefined) return { latest: undefined, null: undefined };
   return decodeFields(value, "catalog-damaged", "the delete markers of a name", (fields) => {
-    const [latest, ofNull] = fieldsOf(fields, 2).map((each) => optionalOf(each, position.read));
-    return { latest, null: ofNull };
+    const [latest, nullPosition] = fieldsOf(fields, 2).map((field) => optionalOf(field, position.read));
+    return { latest, null: nullPosition };
   });
 }
 
@@ -146,7 +150,7 @@ export function isS3Version({ s3Version }: Pick<FileRecord, "s3Version">): boole
 }
 
 /** For how many milliseconds a noncurrent entry is kept; 0: not at all, unless it is locked. */
-export function keptFor(rules: FileRules, entry: Pick<FileRecord, "s3Version">): number {
+export function historyRetentionMs(rules: FileRules, entry: Pick<FileRecord, "s3Version">): number {
   return (isS3Version(entry) ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
 }
 

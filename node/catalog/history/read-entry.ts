@@ -1,13 +1,18 @@
 /** Finds single entries of a history. @throws {DepositoError} `catalog-damaged` */
 import type { ClientId, Version } from "../../base/ids.ts";
 import { originOf } from "../file-changes.ts";
-import { type FileName, formerName, nameBefore } from "../names.ts";
+import { type FileName, noncurrentName, originalName } from "../names.ts";
 import { readFile } from "../tables.ts";
 import type { CatalogView, FileRecord } from "../types.ts";
 import { type EntryRef, type HistoryEntry, readEvent } from "./entries.ts";
 
 export function entryOf(record: FileRecord): Extract<HistoryEntry, { type: "version" }> {
-  return { type: "version", name: nameBefore(record.name) ?? record.name, position: originOf(record).version, record };
+  return {
+    type: "version",
+    name: originalName(record.name) ?? record.name,
+    position: originOf(record).version,
+    record,
+  };
 }
 
 /** The version at that position, current or not. */
@@ -19,7 +24,7 @@ export function readVersionAt(
 ): FileRecord | undefined {
   const current = readFile(view, clientId, name);
   if (current !== undefined && originOf(current).version === position) return current;
-  return readFile(view, clientId, formerName(name, position));
+  return readFile(view, clientId, noncurrentName(name, position));
 }
 
 export function readEntry(
@@ -34,7 +39,7 @@ export function readEntry(
 }
 
 /** A version is followed through so many moves and reverts. */
-const mostMoves = 1000;
+const maxMoves = 1000;
 
 /** The version that a name held at a position, wherever it is now. Undefined: it is not kept, or has been where `mayFollow` is false. */
 export function followMoves(
@@ -43,13 +48,13 @@ export function followMoves(
   from: { readonly name: FileName; readonly position: Version },
   mayFollow: (name: FileName) => boolean,
 ): FileRecord | undefined {
-  let at: typeof from | undefined = from;
-  for (let moves = 0; at !== undefined && moves <= mostMoves && mayFollow(at.name); moves++) {
-    const { name, position }: typeof from = at;
+  let location: typeof from | undefined = from;
+  for (let moves = 0; location !== undefined && moves <= maxMoves && mayFollow(location.name); moves++) {
+    const { name, position }: typeof from = location;
     const record = readVersionAt(view, clientId, name, position);
     if (record !== undefined) return record;
     const event = readEvent(view, clientId, name, { type: "moved", position });
-    at = event?.type === "moved" ? event.to : undefined;
+    location = event?.type === "moved" ? event.to : undefined;
   }
   return undefined;
 }

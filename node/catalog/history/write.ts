@@ -5,25 +5,25 @@ import { encodeFields } from "../fields.ts";
 import { originOf } from "../file-changes.ts";
 import { countPresent } from "../holders.ts";
 import { type CommandTime, expiryTime, isLocked } from "../locks.ts";
-import { type FileName, formerName, nameBefore } from "../names.ts";
+import { type FileName, noncurrentName, originalName } from "../names.ts";
 import type { FileRules } from "../rules.ts";
-import { readFormerNull } from "../tables.ts";
-import type { CatalogView, Ending, FileRecord, WallMs } from "../types.ts";
+import { readNoncurrentNull } from "../tables.ts";
+import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../types.ts";
 import {
+  type DeleteMarker,
   encodeEvent,
-  encodeEventEnding,
+  encodeEventExpiry,
   type HistoryEvent,
+  historyRetentionMs,
   isS3Version,
-  keptFor,
   keyOfEvent,
-  type Marker,
   type MarkerPositions,
   namedAtOf,
   newEventId,
   readEvent,
   readMarkerPositions,
 } from "./entries.ts";
-import { endingKey, markersKey } from "./keys.ts";
+import { expiryKey, markersKey } from "./keys.ts";
 
 /** A change of one name. */
 export interface NameChange {
@@ -43,19 +43,19 @@ export function changeEvent(draft: Draft, before: HistoryEvent | undefined, afte
   const { clientId, name, position } = event;
   draft.write(keyOfEvent(clientId, name, event), after && encodeEvent(after), before === undefined);
   // A millisecond later than the version that it ended, so that this expires first.
-  draft.write(endingKey(clientId, event.at + 1, event.id), after && encodeEventEnding(after), before === undefined);
+  draft.write(expiryKey(clientId, event.at + 1, event.id), after && encodeEventExpiry(after), before === undefined);
   if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
-  const { latest, null: ofNull } = readMarkerPositions(draft, clientId, name);
+  const { latest, null: nullPosition } = readMarkerPositions(draft, clientId, name);
   const unlessThis = (other: typeof latest) => (other === position ? undefined : other);
   const isListed = after?.s3Version === "own" || after?.s3Version === "null";
   putMarkerPositions(draft, event, {
     latest: isListed ? latest : unlessThis(latest),
-    null: after?.s3Version === "null" ? position : unlessThis(ofNull),
+    null: after?.s3Version === "null" ? position : unlessThis(nullPosition),
   });
 }
 
 /** The marker is what S3 finds under its name from now on. */
-export function makeLatest(draft: Draft, marker: Marker): void {
+export function makeLatest(draft: Draft, marker: DeleteMarker): void {
   const positions = readMarkerPositions(draft, marker.clientId, marker.name);
   putMarkerPositions(draft, marker, { ...positions, latest: marker.position });
 }
@@ -69,16 +69,16 @@ function putMarkerPositions(draft: Draft, { clientId, name }: HistoryEvent, posi
 export function asNoncurrent(
   change: Omit<NameChange, "index">,
   current: FileRecord,
-  how: Ending["how"],
+  how: VersionEnd["how"],
 ): FileRecord | undefined {
   const { rules, time } = change;
-  const s3Version = markOnceNoncurrent(change, current);
-  const isKept = keptFor(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
+  const s3Version = s3VersionOnceNoncurrent(change, current);
+  const isKept = historyRetentionMs(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
   // A disk with the bytes of a locked version may still come back.
   if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
   return {
     ...current,
-    name: formerName(current.name, originOf(current).version),
+    name: noncurrentName(current.name, originOf(current).version),
     ended: { how, at: endTimeOf(current, time) },
     namedAt: namedAtOf(current),
     s3Version,
@@ -98,38 +98,44 @@ export function staysInHistory(source: FileRecord, rules: FileRules, time: Comma
 }
 
 /** How S3 names the current version once it is noncurrent. While versioning is suspended, what follows replaces `null`. */
-export function markOnceNoncurrent(change: Omit<NameChange, "index">, current: FileRecord): FileRecord["s3Version"] {
+export function s3VersionOnceNoncurrent(
+  change: Omit<NameChange, "index">,
+  current: FileRecord,
+): FileRecord["s3Version"] {
   const { s3Versions } = change.rules;
   if (current.s3Version === "own") return "own";
-  return s3Versions && (s3Versions === "enabled" ? "null" : markOfReplacedNull(change, current));
+  return s3Versions && (s3Versions === "enabled" ? "null" : s3VersionOfReplacedNull(change, current));
 }
 
 /** It joins the undo history. If it must outlive that, it stays a version of S3, under the id of its blob. */
-function markOfReplacedNull({ rules, time, mustKeep }: Omit<NameChange, "index">, file: FileRecord): "own" | "over" {
-  return (mustKeep && keptFor(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
+function s3VersionOfReplacedNull(
+  { rules, time, mustKeep }: Omit<NameChange, "index">,
+  file: FileRecord,
+): "own" | "over" {
+  return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
 }
 
 /** Replaces the current version by `noncurrent`, from `asNoncurrent`. */
-export function retire(
+export function retireVersion(
   draft: Draft,
   change: NameChange,
   current: FileRecord,
   noncurrent: FileRecord | undefined,
 ): void {
   // Before level 4, a key that may only add could leave a name with two.
-  const second = noncurrent?.s3Version === "null" ? readFormerNull(draft, change.clientId, change.name) : undefined;
+  const second = noncurrent?.s3Version === "null" ? readNoncurrentNull(draft, change.clientId, change.name) : undefined;
   if (second !== undefined) draft.changeFile(second, { ...second, s3Version: "own" });
   draft.changeFile(current, noncurrent);
 }
 
 /** A name has one entry that S3 calls `null`. Call this before adding a version or a marker without an id. */
-export function vacateNull(draft: Draft, change: NameChange): void {
+export function displaceNullVersion(draft: Draft, change: NameChange): void {
   const { clientId, name, rules } = change;
   if (rules.s3Versions === undefined) return;
-  const hasUndo = keptFor(rules, {}) > 0;
-  const file = readFormerNull(draft, clientId, name);
+  const hasUndo = historyRetentionMs(rules, {}) > 0;
+  const file = readNoncurrentNull(draft, clientId, name);
   if (file !== undefined) {
-    const s3Version = change.mustKeep ? "own" : markOfReplacedNull(change, file);
+    const s3Version = change.mustKeep ? "own" : s3VersionOfReplacedNull(change, file);
     draft.changeFile(file, s3Version === "own" || hasUndo ? { ...file, s3Version } : undefined);
   }
   const marker = readNullMarker(draft, change);
@@ -142,33 +148,33 @@ function readNullMarker(view: CatalogView, { clientId, name }: NameChange): Hist
 }
 
 /**
- * The `namedAt` of the delete marker that `vacateNull` is about to destroy. It may be the last trace of a file, so the entry that
+ * The `namedAt` of the delete marker that `displaceNullVersion` is about to destroy. It may be the last trace of a file, so the entry that
  * replaces the marker takes it over: a revert then reports that file as lost. Keeping such markers would let a history grow
  * without limit.
  */
 export function inheritedNamedAt(view: CatalogView, change: NameChange): WallMs | undefined {
   const { rules } = change;
-  return rules.s3Versions === "suspended" && keptFor(rules, {}) === 0
+  return rules.s3Versions === "suspended" && historyRetentionMs(rules, {}) === 0
     ? readNullMarker(view, change)?.namedAt
     : undefined;
 }
 
 /** Records that the name has no file from now on; undefined where the folder keeps no history. `ended`: the file that it had. */
-export function addMarker(
+export function addDeleteMarker(
   draft: Draft,
   change: NameChange,
   ended: FileRecord | undefined,
   movedTo?: FileName,
-): Marker | undefined {
+): DeleteMarker | undefined {
   const { clientId, name, rules, time } = change;
   const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
   // Without S3, the entry of the move says it all.
-  if (s3Version === undefined && (movedTo !== undefined || keptFor(rules, {}) === 0)) return undefined;
+  if (s3Version === undefined && (movedTo !== undefined || historyRetentionMs(rules, {}) === 0)) return undefined;
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
-  if (s3Version === "null") vacateNull(draft, change);
+  if (s3Version === "null") displaceNullVersion(draft, change);
   const ref = { type: "marker", position: version(change.index) } as const;
   const at = ended === undefined ? time.at : endTimeOf(ended, time);
-  const marker: Marker = {
+  const marker: DeleteMarker = {
     ...ref,
     clientId,
     name,
@@ -184,11 +190,11 @@ export function addMarker(
 }
 
 /** Leaves a trace of a version that becomes `to`, if the folder that it leaves keeps a history. `change` is of the name it leaves. */
-export function addMove(draft: Draft, change: NameChange, source: FileRecord, to: FileRecord): void {
+export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecord, to: FileRecord): void {
   const { clientId, rules, time } = change;
-  const name = nameBefore(source.name) ?? source.name;
+  const name = originalName(source.name) ?? source.name;
   const s3Version = rules.s3Versions === "enabled" ? "own" : undefined;
-  if (keptFor(rules, { s3Version }) === 0) return;
+  if (historyRetentionMs(rules, { s3Version }) === 0) return;
   const { version: position, at: since } = originOf(source);
   const ref = { type: "moved", position } as const;
   changeEvent(draft, undefined, {

@@ -24,7 +24,7 @@ export class CommandIndex {
   readonly #wanted = Buffer.alloc(uuidSizeBytes);
 
   /** Takes note of a write to the catalog, of any table. @throws {DepositoError} `catalog-damaged` */
-  written(key: Uint8Array, value: Uint8Array | undefined): void {
+  onWrite(key: Uint8Array, value: Uint8Array | undefined): void {
     const slot = commandSlotOf(key);
     if (slot === undefined) return;
     const after = checkedRow(value ?? Buffer.of(), recordBytes);
@@ -45,17 +45,17 @@ export class CommandIndex {
   }
 
   /** The newest command whose id has the same first bytes: 12 of them at least. */
-  find(id: CommandId, firstBytes: number): RecentCommand | undefined {
-    invariant(firstBytes >= hashedBytes, () => `a search by ${firstBytes} bytes of an id`);
+  find(id: CommandId, prefixBytes: number): RecentCommand | undefined {
+    invariant(prefixBytes >= hashedBytes, () => `a search by ${prefixBytes} bytes of an id`);
     const wanted = this.#wanted;
     writeUuid(wanted, 0, id);
     let found: RecentCommand | undefined;
     for (let record = this.#heads[bucketOf(wanted, 0)] ?? 0; record !== 0; record = this.#next[record] ?? 0) {
       const row = this.#rows[Math.floor((record - 1) / commandRing.blockEntries)] as Buffer;
       const at = ((record - 1) % commandRing.blockEntries) * recordBytes;
-      let same = 0;
-      while (same < firstBytes && row[at + indexBytes + same] === wanted[same]) same++;
-      if (same === firstBytes) found = newerOf(found, commandAt(row, at));
+      let matched = 0;
+      while (matched < prefixBytes && row[at + indexBytes + matched] === wanted[matched]) matched++;
+      if (matched === prefixBytes) found = newerOf(found, commandAt(row, at));
     }
     return found;
   }
@@ -63,9 +63,9 @@ export class CommandIndex {
   #unlink(record: number, bucket: number): void {
     const next = this.#next;
     let before = 0;
-    for (let each = this.#heads[bucket] ?? 0; each !== record; each = next[each] ?? 0) {
-      invariant(each !== 0, () => `record ${record} is not in its chain`);
-      before = each;
+    for (let current = this.#heads[bucket] ?? 0; current !== record; current = next[current] ?? 0) {
+      invariant(current !== 0, () => `record ${record} is not in its chain`);
+      before = current;
     }
     if (before === 0) this.#heads[bucket] = next[record] ?? 0;
     else next[before] = next[record] ?? 0;

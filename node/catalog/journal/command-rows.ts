@@ -15,9 +15,9 @@ export interface RecentCommand {
   readonly id: CommandId;
 }
 
-export const releasedRecordBytes = indexBytes + uuidSizeBytes;
-export const answerFlagAt = indexBytes + uuidSizeBytes;
-export const recordBytes = answerFlagAt + 1;
+export const legacyRecordBytes = indexBytes + uuidSizeBytes;
+export const responseFlagOffset = indexBytes + uuidSizeBytes;
+export const recordBytes = responseFlagOffset + 1;
 
 /** @throws {DepositoError} `catalog-damaged` unless the row consists of whole records. */
 export function checkedRow(value: Uint8Array, bytesPerRecord: number): Buffer {
@@ -25,8 +25,8 @@ export function checkedRow(value: Uint8Array, bytesPerRecord: number): Buffer {
   return asBuffer(value);
 }
 
-export function commandAt(row: Buffer, at: number): RecentCommand {
-  return { index: indexAt(row, at), id: uuidText(row, at + indexBytes) as CommandId };
+export function commandAt(row: Buffer, offset: number): RecentCommand {
+  return { index: indexAt(row, offset), id: uuidText(row, offset + indexBytes) as CommandId };
 }
 
 export function newerOf(one: RecentCommand | undefined, other: RecentCommand | undefined): RecentCommand | undefined {
@@ -38,13 +38,13 @@ export function findInRow(
   value: Uint8Array | undefined,
   bytesPerRecord: number,
   id: CommandId,
-  firstBytes: number,
+  prefixBytes: number,
 ): RecentCommand | undefined {
   if (value === undefined) return undefined;
   const row = checkedRow(value, bytesPerRecord);
-  const wanted = uuidToBytes(id).subarray(0, firstBytes);
+  const wanted = uuidToBytes(id).subarray(0, prefixBytes);
   let found: RecentCommand | undefined;
-  for (let at = row.indexOf(wanted); at >= 0; at = row.indexOf(wanted, at + 1))
-    if (at % bytesPerRecord === indexBytes) found = newerOf(found, commandAt(row, at - indexBytes));
+  for (let offset = row.indexOf(wanted); offset >= 0; offset = row.indexOf(wanted, offset + 1))
+    if (offset % bytesPerRecord === indexBytes) found = newerOf(found, commandAt(row, offset - indexBytes));
   return found;
 }

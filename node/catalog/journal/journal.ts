@@ -1,17 +1,17 @@
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Draft } from "../draft.ts";
-import { answerKey } from "../keys.ts";
+import { responseKey } from "../keys.ts";
 import { hasJournal } from "../level.ts";
 import { commandWindowEntries } from "../limits.ts";
 import { findInJournal } from "../recent-commands.ts";
-import { addReleasedCommand, findReleasedCommand, takeReleasedCommands } from "../released/recent-commands.ts";
+import { addLegacyCommand, drainLegacyCommands, findLegacyCommand } from "../released/recent-commands.ts";
 import type { CatalogView } from "../types.ts";
 import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
-import { appendAnswer, maxJournalledBytes, removeAnswerRow } from "./answer-rows.ts";
+import { appendResponse, maxJournalledBytes, removeResponseRow } from "./answer-rows.ts";
 import { CommandIndex } from "./command-index.ts";
-import { answerFlagAt, checkedRow, type RecentCommand, recordBytes } from "./command-rows.ts";
-import { answerRing, commandRing, indexAt, indexBytes, RingWriter } from "./ring.ts";
+import { checkedRow, type RecentCommand, recordBytes, responseFlagOffset } from "./command-rows.ts";
+import { commandRing, indexAt, indexBytes, RingWriter, responseRing } from "./ring.ts";
 
 /**
  * Records the commands of one apply, and their answers, in the format of the cluster's level. The last row of a ring is a row like
@@ -23,7 +23,7 @@ export class Journal {
   readonly #draft: Draft;
   readonly #windowEntries: number;
   readonly #commands: RingWriter;
-  readonly #answers: RingWriter;
+  readonly #responses: RingWriter;
   /** The view's index lacks the commands of this apply. */
   readonly #added = new Map<CommandId, LogIndex>();
   #hasRings: boolean;
@@ -34,14 +34,14 @@ export class Journal {
     this.#view = view;
     this.#draft = draft;
     this.#windowEntries = windowEntries;
-    this.#commands = new RingWriter(commandRing, draft, (row) => removeAnswerRows(draft, row));
-    this.#answers = new RingWriter(answerRing, draft);
-    this.#hasRings = hasJournal(draft.group.level);
+    this.#commands = new RingWriter(commandRing, draft, (row) => removeResponseRows(draft, row));
+    this.#responses = new RingWriter(responseRing, draft);
+    this.#hasRings = hasJournal(draft.cluster.level);
   }
 
   /** Whether the command was decided; false when it was not, or so long ago that it is forgotten. */
   has(id: CommandId): boolean {
-    if (!this.#hasRings) return findReleasedCommand(this.#draft, id, uuidSizeBytes) !== undefined;
+    if (!this.#hasRings) return findLegacyCommand(this.#draft, id, uuidSizeBytes) !== undefined;
     const index = this.#added.get(id) ?? findInJournal(this.#view, id, uuidSizeBytes)?.index;
     if (index === undefined) return false;
     // This apply may have replaced its row. A node that cut the log into other batches has forgotten it then, and so must this one.
@@ -50,35 +50,35 @@ export class Journal {
   }
 
   /** Records a command that was just decided, with its encoded answer if it keeps one. */
-  add(command: RecentCommand, answer: Uint8Array | undefined): void {
-    if (!this.#hasRings && hasJournal(this.#draft.group.level)) this.#migrate();
-    const hasAnswerRow = answer !== undefined && (!this.#hasRings || answer.length > maxJournalledBytes);
-    if (this.#hasRings) this.#append(command, hasAnswerRow);
-    else addReleasedCommand(this.#draft, command, this.#windowEntries);
-    if (hasAnswerRow) this.#draft.write(answerKey(command.index), answer);
-    else if (answer !== undefined) appendAnswer(this.#answers, command.index, answer);
+  add(command: RecentCommand, response: Uint8Array | undefined): void {
+    if (!this.#hasRings && hasJournal(this.#draft.cluster.level)) this.#migrate();
+    const hasResponseRow = response !== undefined && (!this.#hasRings || response.length > maxJournalledBytes);
+    if (this.#hasRings) this.#append(command, hasResponseRow);
+    else addLegacyCommand(this.#draft, command, this.#windowEntries);
+    if (hasResponseRow) this.#draft.write(responseKey(command.index), response);
+    else if (response !== undefined) appendResponse(this.#responses, command.index, response);
   }
 
   /** Makes the draft show all that was added. */
   flush(): void {
     this.#commands.flush();
-    this.#answers.flush();
+    this.#responses.flush();
   }
 
-  #append({ index, id }: RecentCommand, hasAnswerRow: boolean): void {
+  #append({ index, id }: RecentCommand, hasResponseRow: boolean): void {
     const record = this.#commands.append(index, recordBytes - indexBytes);
     writeUuid(record, indexBytes, id);
-    record[answerFlagAt] = Number(hasAnswerRow);
+    record[responseFlagOffset] = Number(hasResponseRow);
     this.#added.set(id, index);
   }
 
   /** The entry that raises the level moves the ids. Answers stay in their rows until their commands are forgotten. */
   #migrate(): void {
     this.#hasRings = true;
-    takeReleasedCommands(this.#draft, (index, row, idAt) => {
+    drainLegacyCommands(this.#draft, (index, row, idAt) => {
       const record = this.#commands.append(index, recordBytes - indexBytes);
-      for (let at = 0; at < uuidSizeBytes; at++) record[indexBytes + at] = row[idAt + at] ?? 0;
-      record[answerFlagAt] = 1;
+      for (let offset = 0; offset < uuidSizeBytes; offset++) record[indexBytes + offset] = row[idAt + offset] ?? 0;
+      record[responseFlagOffset] = 1;
     });
     this.#commands.flush();
     // The store's index gets these rows only after this apply.
@@ -86,14 +86,14 @@ export class Journal {
     for (let slot = 0; slot < commandRing.slots; slot++) {
       const key = commandRing.keyOf(slot);
       const row = this.#draft.get(key);
-      if (row !== undefined) commands.written(key, row);
+      if (row !== undefined) commands.onWrite(key, row);
     }
     this.#view = { get: (key) => this.#draft.get(key), commands };
   }
 }
 
-function removeAnswerRows(draft: Draft, commands: Buffer): void {
+function removeResponseRows(draft: Draft, commands: Buffer): void {
   const row = checkedRow(commands, recordBytes);
-  for (let at = 0; at < row.length; at += recordBytes)
-    if (row[at + answerFlagAt] === 1) removeAnswerRow(draft, indexAt(row, at));
+  for (let offset = 0; offset < row.length; offset += recordBytes)
+    if (row[offset + responseFlagOffset] === 1) removeResponseRow(draft, indexAt(row, offset));
 }

@@ -49,12 +49,12 @@ export class Ring {
 /** A node reads all of these rows at its start, so they are few. */
 export const commandRing = new Ring(table.commandJournal, 64);
 /** Every apply hashes the last row again, and answers are ten times as long as ids, so these blocks are shorter. */
-export const answerRing = new Ring(table.answerJournal, 16);
+export const responseRing = new Ring(table.responseJournal, 16);
 
-/** The index of the record that begins at `at`. @throws {DepositoError} `catalog-damaged` */
-export function indexAt(row: Buffer, at: number): LogIndex {
-  if (at + indexBytes > row.length) throw damagedRow();
-  return logIndex(row.readUIntBE(at, indexBytes));
+/** The index of the record that begins at `offset`. @throws {DepositoError} `catalog-damaged` */
+export function indexAt(row: Buffer, offset: number): LogIndex {
+  if (offset + indexBytes > row.length) throw damagedRow();
+  return logIndex(row.readUIntBE(offset, indexBytes));
 }
 
 export function damagedRow(): DepositoError {

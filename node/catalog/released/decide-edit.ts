@@ -3,20 +3,20 @@ import { withAttributes } from "../attributes.ts";
 import { refuseByClient } from "../decide-client.ts";
 import { refuseByNewName } from "../decide-edit.ts";
 import type { Draft } from "../draft.ts";
-import { redescribe } from "../file-changes.ts";
-import { type StandingTerms, withTerms } from "../file-terms.ts";
+import { updateRecord } from "../file-changes.ts";
+import { mergeMetadata, type StoredMetadata } from "../file-terms.ts";
 import { countPresent } from "../holders.ts";
 import { expiryTime, refuseByLock, refuseShorterLock } from "../locks.ts";
 import { storingMembers } from "../members.ts";
-import { formerName, nameBefore } from "../names.ts";
+import { noncurrentName, originalName } from "../names.ts";
 import { refuse, refuseByRecord, refuseMissingFile } from "../preconditions.ts";
 import { recountHolders, refuseByCount } from "../replica-count.ts";
-import { ruleWork } from "../rule-work.ts";
+import { dueRuleAction } from "../rule-work.ts";
 import { readRules, rulesFor } from "../rules.ts";
-import { readClient, readFile, readGroup, readMembers } from "../tables.ts";
+import { readClient, readCluster, readFile, readMembers } from "../tables.ts";
 import type { CatalogView, ClientRecord, Command, FileRecord, Outcome } from "../types.ts";
-import { refuseByQuota } from "./decide-deposit.ts";
-import { endFile, takeNull, versionMark } from "./former-versions.ts";
+import { refuseOverLegacyQuota } from "./decide-deposit.ts";
+import { displaceNull, retireFile, s3VersionFields } from "./former-versions.ts";
 
 type Edit = Extract<Command, { type: "edit" }>;
 
@@ -24,60 +24,60 @@ type Edit = Extract<Command, { type: "edit" }>;
  * Changes a file's count, type, attributes or name. A missing file and an impossible count are refused before the preconditions
  * (RFC 9110 §13.2.1); an edit that changes nothing leaves the version as it is.
  */
-export function decideEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
+export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
   const client = readClient(draft, edit.clientId);
-  const unknown = refuseByClient(client, edit);
-  if (unknown !== undefined) return unknown;
-  const standing = readFile(draft, edit.clientId, edit.name);
-  if (standing === undefined) return refuseMissingFile();
-  const group = readGroup(draft);
+  const clientRefusal = refuseByClient(client, edit);
+  if (clientRefusal !== undefined) return clientRefusal;
+  const existing = readFile(draft, edit.clientId, edit.name);
+  if (existing === undefined) return refuseMissingFile();
+  const cluster = readCluster(draft);
   const refusal =
-    refuseByCount(edit.replicas, group.members) ??
-    refuseByRecord(edit.preconditions, standing, group.level) ??
+    refuseByCount(edit.replicas, cluster.members) ??
+    refuseByRecord(edit.preconditions, existing, cluster.level) ??
     refuseByNewName(draft, edit) ??
-    refuseShorterLock(standing, edit.attributes, edit);
+    refuseShorterLock(existing, edit.attributes, edit);
   if (refusal !== undefined) return refusal;
-  if (edit.countsAs !== undefined) return countAs(draft, standing, edit.countsAs);
-  if (edit.isByRule === true && !isStillDue(draft, client, standing, edit)) return { type: "edited", record: standing };
-  const { newName = standing.name } = edit;
-  const inTheWay = newName === standing.name ? undefined : readFile(draft, edit.clientId, newName);
-  if (inTheWay !== undefined && countPresent(standing.holders) === 0)
+  if (edit.countsAs !== undefined) return setEndReason(draft, existing, edit.countsAs);
+  if (edit.isByRule === true && !isStillDue(draft, client, existing, edit)) return { type: "edited", record: existing };
+  const { newName = existing.name } = edit;
+  const overwritten = newName === existing.name ? undefined : readFile(draft, edit.clientId, newName);
+  if (overwritten !== undefined && countPresent(existing.holders) === 0)
     return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
-  if (edit.replaces !== undefined && edit.replaces !== inTheWay?.blob.blobId)
+  if (edit.replaces !== undefined && edit.replaces !== overwritten?.blob.blobId)
     return refuse("precondition-failed", "another version stands there now");
   if (edit.seen !== undefined && hasUnseen(draft, { clientId: edit.clientId, name: newName }, edit.seen, index))
     return refuse("precondition-failed", "another version has followed meanwhile");
-  const isMoving = newName !== standing.name && newName !== nameBefore(standing.name);
-  const ending = [isMoving ? standing : undefined, edit.replaces && inTheWay];
+  const isMoving = newName !== existing.name && newName !== originalName(existing.name);
+  const ending = [isMoving ? existing : undefined, edit.replaces && overwritten];
   for (const file of ending) {
     const locked = file && refuseByLock(file, edit);
     if (locked !== undefined) return locked;
   }
   // What takes the place of a version that goes for good makes no more of them.
-  if (standing.ended !== undefined && newName !== standing.name && edit.replaces === undefined) {
-    const uncounted = draft.counts.clients.get(edit.clientId);
-    const overQuota = refuseByQuota(client, standing.blob, inTheWay, uncounted);
+  if (existing.ended !== undefined && newName !== existing.name && edit.replaces === undefined) {
+    const pendingTotals = draft.totalsDelta.clients.get(edit.clientId);
+    const overQuota = refuseOverLegacyQuota(client, existing.blob, overwritten, pendingTotals);
     if (overQuota !== undefined) return overQuota;
   }
-  const described = redescribe(standing, termsAfter(standing, edit, inTheWay), {
+  const updated = updateRecord(existing, metadataAfter(existing, edit, overwritten), {
     index,
-    at: Math.max(edit.at, inTheWay?.updatedAt ?? 0),
-    level: group.level,
+    at: Math.max(edit.at, overwritten?.updatedAt ?? 0),
+    level: cluster.level,
     isNewVersion: edit.isNewVersion ?? false,
     name: newName,
   });
-  if (described === standing) return { type: "edited", record: standing };
-  const holders = recountHolders(standing, described.replicas, edit.ranking, group);
-  const record = { ...marked(draft, standing, described), holders };
-  if (edit.replaces !== undefined) draft.changeFile(inTheWay, undefined);
-  else if (inTheWay !== undefined) endFile(draft, inTheWay, "replaced", edit);
-  draft.changeFile(standing, record);
-  if (newName !== standing.name) takeNull(draft, record);
+  if (updated === existing) return { type: "edited", record: existing };
+  const holders = recountHolders(existing, updated.replicas, edit.ranking, cluster);
+  const record = { ...withS3Version(draft, existing, updated), holders };
+  if (edit.replaces !== undefined) draft.changeFile(overwritten, undefined);
+  else if (overwritten !== undefined) retireFile(draft, overwritten, "replaced", edit);
+  draft.changeFile(existing, record);
+  if (newName !== existing.name) displaceNull(draft, record);
   return { type: "edited", record };
 }
 
 /** Who asks looks again when there were more entries of the log since. */
-const mostUnseen = 1024;
+const maxUnseenEntries = 1024;
 
 /** Whether the name had a file after the entry `seen` that is a former version by now: those names tell which entry brought them. */
 function hasUnseen(
@@ -86,42 +86,42 @@ function hasUnseen(
   seen: LogIndex,
   now: LogIndex,
 ): boolean {
-  if (now - seen > mostUnseen) return true;
+  if (now - seen > maxUnseenEntries) return true;
   for (let entry = seen + 1; entry < now; entry++)
-    if (readFile(view, file.clientId, formerName(file.name, version(entry))) !== undefined) return true;
+    if (readFile(view, file.clientId, noncurrentName(file.name, version(entry))) !== undefined) return true;
   return false;
 }
 
 /** What has a name among versions keeps it, unless the file moves away from them. */
-function marked(draft: Draft, { name, ended }: FileRecord, described: FileRecord): FileRecord {
-  const { s3Version, ...record } = described;
+function withS3Version(draft: Draft, { name, ended }: FileRecord, updated: FileRecord): FileRecord {
+  const { s3Version, ...record } = updated;
   const isVersion = s3Version === "own" || s3Version === "null";
-  if (record.name === name || (ended !== undefined && isVersion)) return described;
-  return { ...record, ...versionMark(draft, record) };
+  if (record.name === name || (ended !== undefined && isVersion)) return updated;
+  return { ...record, ...s3VersionFields(draft, record) };
 }
 
-function countAs(draft: Draft, standing: FileRecord, how: "replaced"): Outcome {
-  if (standing.ended === undefined) return refuse("precondition-failed", "this version is the file again");
-  const record: FileRecord = { ...standing, ended: { ...standing.ended, how } };
-  draft.changeFile(standing, record);
+function setEndReason(draft: Draft, existing: FileRecord, how: "replaced"): Outcome {
+  if (existing.ended === undefined) return refuse("precondition-failed", "this version is the file again");
+  const record: FileRecord = { ...existing, ended: { ...existing.ended, how } };
+  draft.changeFile(existing, record);
   return { type: "edited", record };
 }
 
 /** The rule may have been changed since it was looked at, or another count have been asked for. */
-function isStillDue(draft: Draft, client: ClientRecord | undefined, standing: FileRecord, edit: Edit): boolean {
-  const mostReplicas = storingMembers(readMembers(draft)).length;
-  const work = ruleWork(rulesFor(readRules(draft, client), standing.name), standing, {
+function isStillDue(draft: Draft, client: ClientRecord | undefined, existing: FileRecord, edit: Edit): boolean {
+  const maxReplicas = storingMembers(readMembers(draft)).length;
+  const work = dueRuleAction(rulesFor(readRules(draft, client), existing.name), existing, {
     nowMs: expiryTime(edit),
-    mostReplicas,
+    maxReplicas,
   });
   return work?.type === "recount" && work.replicas === edit.replicas;
 }
 
 /** A count that a rule gives is the usual one. A former version that comes back is public only if the file is that it replaces. */
-function termsAfter(standing: FileRecord, edit: Edit, inTheWay: FileRecord | undefined): StandingTerms {
-  const terms = withTerms(standing, edit);
-  if (edit.isByRule === true) return { ...terms, hasUsualCount: true };
-  if (standing.ended === undefined) return terms;
-  const { isPublic = false } = inTheWay?.attributes ?? {};
-  return { ...terms, attributes: withAttributes(terms.attributes, { isPublic }) };
+function metadataAfter(existing: FileRecord, edit: Edit, overwritten: FileRecord | undefined): StoredMetadata {
+  const metadata = mergeMetadata(existing, edit);
+  if (edit.isByRule === true) return { ...metadata, hasDefaultCount: true };
+  if (existing.ended === undefined) return metadata;
+  const { isPublic = false } = overwritten?.attributes ?? {};
+  return { ...metadata, attributes: withAttributes(metadata.attributes, { isPublic }) };
 }

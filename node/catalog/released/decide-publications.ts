@@ -1,22 +1,22 @@
 import { refuseByClient } from "../decide-client.ts";
 import type { Draft } from "../draft.ts";
 import { refuse } from "../preconditions.ts";
-import { changedPublications, readOwner, readPublications } from "../publications.ts";
+import { patchPublications, readPublications, readPublicNameOwner } from "../publications.ts";
 import { readClient } from "../tables.ts";
 import type { Command, Outcome } from "../types.ts";
 
 /** Changes what everyone may do in a folder. The first client that asks for a public name has it. */
 export function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {
-  const { clientId, folder, provenBy: _, keepsAnswer: __, type: ___, ...change } = command;
+  const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);
   if (refusal !== undefined) return refusal;
   const { name } = change;
   const before = readPublications(draft, clientId);
-  const owner = typeof name === "string" ? readOwner(draft, name) : undefined;
+  const owner = typeof name === "string" ? readPublicNameOwner(draft, name) : undefined;
   if (owner !== undefined && owner !== clientId)
     return refuse("precondition-failed", `the public name ${name} is taken`);
-  const other = before.find((each) => each.name === name && each.folder !== folder);
+  const other = before.find((publication) => publication.name === name && publication.folder !== folder);
   if (other !== undefined) return refuse("precondition-failed", `the public name ${name} shows ${other.folder}`);
-  draft.putPublications(clientId, changedPublications(before, folder, change));
+  draft.putPublications(clientId, patchPublications(before, folder, change));
   return { type: "done" };
 }

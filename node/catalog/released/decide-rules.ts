@@ -2,13 +2,13 @@ import { refuseByClient } from "../decide-client.ts";
 import type { Draft } from "../draft.ts";
 import { refuse } from "../preconditions.ts";
 import { refuseByCount } from "../replica-count.ts";
-import { changedRules, markOfRules, readRules } from "../rules.ts";
+import { patchRules, readRules, rulesDigest } from "../rules.ts";
 import { readClient, readMembers } from "../tables.ts";
 import type { Command, Outcome } from "../types.ts";
 
 /** Changes the rules of one folder. What follows for the files that are there is ordered by the leader. */
 export function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rules" }>): Outcome {
-  const { clientId, folder, provenBy: _, keepsAnswer: __, type: ___, ...change } = command;
+  const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const client = readClient(draft, clientId);
   const members = readMembers(draft);
   const refusal =
@@ -16,7 +16,7 @@ export function decideSetRules(draft: Draft, command: Extract<Command, { type: "
     refuseByCount(change.replicas ?? undefined, members) ??
     refuseByCount(change.later?.replicas, members);
   if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
-  draft.putRules(client, changedRules(readRules(draft, client), folder, change));
+  draft.putRules(client, patchRules(readRules(draft, client), folder, change));
   return { type: "done" };
 }
 
@@ -25,7 +25,7 @@ export function decideReplaceRules(draft: Draft, command: Extract<Command, { typ
   const client = readClient(draft, command.clientId);
   const refusal = refuseByClient(client, command);
   if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
-  if (markOfRules(readRules(draft, client)) !== command.seen)
+  if (rulesDigest(readRules(draft, client)) !== command.seen)
     return refuse("precondition-failed", "the rules were changed meanwhile: look at them again");
   draft.putRules(client, command.rules);
   return { type: "done" };

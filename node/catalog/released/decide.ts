@@ -5,17 +5,17 @@
 import type { LogIndex } from "../../base/ids.ts";
 import type { Draft } from "../draft.ts";
 import type { Command, Outcome } from "../types.ts";
-import { decideDeposit } from "./decide-deposit.ts";
-import { decideEdit } from "./decide-edit.ts";
+import { decideLegacyDeposit } from "./decide-deposit.ts";
+import { decideLegacyEdit } from "./decide-edit.ts";
 import { decideSetPublication } from "./decide-publications.ts";
-import { decideRemove } from "./decide-remove.ts";
+import { decideLegacyRemove } from "./decide-remove.ts";
 import { decideReplaceRules, decideSetRules } from "./decide-rules.ts";
 
 /** Undefined: the command is decided alike at every level. */
-export function decideReleased(draft: Draft, index: LogIndex, command: Command): Outcome | undefined {
-  if (command.type === "deposit") return decideDeposit(draft, index, command);
-  if (command.type === "edit") return decideEdit(draft, index, command);
-  if (command.type === "remove") return decideRemove(draft, command);
+export function decideLegacy(draft: Draft, index: LogIndex, command: Command): Outcome | undefined {
+  if (command.type === "deposit") return decideLegacyDeposit(draft, index, command);
+  if (command.type === "edit") return decideLegacyEdit(draft, index, command);
+  if (command.type === "remove") return decideLegacyRemove(draft, command);
   if (command.type === "set-rules") return decideSetRules(draft, command);
   if (command.type === "replace-rules") return decideReplaceRules(draft, command);
   if (command.type === "set-publication") return decideSetPublication(draft, command);

@@ -4,11 +4,11 @@
  */
 import type { ClientId } from "../../base/ids.ts";
 import type { FileAttributes } from "../attributes.ts";
-import { decodeFields, listOf, wholeOf } from "../fields.ts";
+import { decodeFields, integerOf, listOf } from "../fields.ts";
 import { originOf } from "../file-changes.ts";
 import { type BucketSettings, bucketOf, type Folder, ownerships, publicBlocks } from "../folders/folder.ts";
 import { migrationKey } from "../keys.ts";
-import { hasStoredModel } from "../level.ts";
+import { hasFolderAndVersionRows } from "../level.ts";
 import type { FileName } from "../names.ts";
 import { readPublications } from "../publications.ts";
 import { type FolderRules, type Rules, readRules } from "../rules.ts";
@@ -24,33 +24,35 @@ export const markerFields = {
 } as const;
 
 /** Whether the catalog may still have settings or versions in the form of level 3. */
-export function hasReleasedRows(view: CatalogView): boolean {
-  return !hasStoredModel(readLevel(view)) || view.get(migrationKey) !== undefined;
+export function hasLegacyRows(view: CatalogView): boolean {
+  return !hasFolderAndVersionRows(readLevel(view)) || view.get(migrationKey) !== undefined;
 }
 
 /** The folders of one bucket; without one, those of all buckets that have a rule or a publication. In the order of their bytes. */
-export function releasedFolders(view: CatalogView, clientId: ClientId, bucket?: string): readonly Folder[] {
+export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: string): readonly Folder[] {
   const found = new Map<string, Folder>();
   const isWanted = ({ folder }: { readonly folder: string }) => bucket === undefined || bucketOf(folder) === bucket;
-  const add = (prefix: string, facts: Omit<Folder, "prefix">) =>
-    found.set(prefix, { ...found.get(prefix), prefix, ...facts });
+  const add = (prefix: string, fields: Omit<Folder, "prefix">) =>
+    found.set(prefix, { ...found.get(prefix), prefix, ...fields });
   const publications = readPublications(view, clientId).filter(isWanted);
-  const ruled = readRules(view, readClient(view, clientId)).filter(isWanted);
-  for (const { folder, ...rules } of ruled) add(folder, { rules });
+  const folderRules = readRules(view, readClient(view, clientId)).filter(isWanted);
+  for (const { folder, ...rules } of folderRules) add(folder, { rules });
   // Level 3 has no rule for this, since its delete markers go with their versions.
-  for (const { asks, told } of ruled
+  for (const { asks, told } of folderRules
     .filter(({ lifecycle }) => lifecycle?.includes("DeleteMarker"))
     .flatMap(lifecycleOf))
     if (asks !== undefined && told?.Expiration?.ExpiredObjectDeleteMarker?.trim() === "true")
       add(asks.folder, { rules: { ...found.get(asks.folder)?.rules, expiresLoneMarkers: true } });
   for (const { folder, blocks: _, ...publication } of publications) add(folder, { publication });
   for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
-    const marked = markedBucket(view, clientId, prefix);
-    if (marked !== undefined) add(prefix, marked);
+    const fromMarker = bucketFromMarkerFile(view, clientId, prefix);
+    if (fromMarker !== undefined) add(prefix, fromMarker);
     // Publications had a copy of the blocks, which outlived the marker file.
     const copied = publications.flatMap(({ folder, blocks = [] }) => (bucketOf(folder) === prefix ? blocks : []));
-    const blocks = publicBlocks.filter((block) => copied.includes(block) || marked?.settings?.blocks?.includes(block));
-    if (copied.length > 0) add(prefix, { settings: { ...marked?.settings, blocks } });
+    const blocks = publicBlocks.filter(
+      (block) => copied.includes(block) || fromMarker?.settings?.blocks?.includes(block),
+    );
+    if (copied.length > 0) add(prefix, { settings: { ...fromMarker?.settings, blocks } });
   }
   return [...found.values()].toSorted((one, other) =>
     Buffer.compare(Buffer.from(one.prefix), Buffer.from(other.prefix)),
@@ -75,17 +77,17 @@ export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycle
 }
 
 /** What the marker file of a bucket says; undefined if it has none. */
-export function markedBucket(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
+export function bucketFromMarkerFile(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
   const file = bucket === "" ? undefined : readFile(view, clientId, bucket as FileName);
-  if (file === undefined || originOf(file).version > raisedBy(view)) return undefined;
+  if (file === undefined || originOf(file).version > migrationStartIndex(view)) return undefined;
   return { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
 }
 
 /** The entry that began the migration. What is deposited after it under a bucket's name is an ordinary file. */
-function raisedBy(view: CatalogView): number {
+function migrationStartIndex(view: CatalogView): number {
   const value = view.get(migrationKey);
   const [index] = value === undefined ? [] : decodeFields(value, "catalog-damaged", "the migration", listOf);
-  return index === undefined ? Number.POSITIVE_INFINITY : wholeOf(index);
+  return index === undefined ? Number.POSITIVE_INFINITY : integerOf(index);
 }
 
 /** A client could write anything under these names, so what does not parse is left out. */
@@ -94,7 +96,7 @@ function settingsIn({ tags, metadata = {} }: FileAttributes = {}): BucketSetting
   const settings = {
     tags,
     cors: metadata[markerFields.cors],
-    ownership: ownerships.find((each) => metadata[markerFields.ownership]?.includes(`"${each}"`)),
+    ownership: ownerships.find((candidate) => metadata[markerFields.ownership]?.includes(`"${candidate}"`)),
     blocks: blocks === undefined ? undefined : publicBlocks.filter((block) => blocks.includes(`"${block}":true`)),
     isSuspended: metadata[markerFields.isSuspended] === '"Suspended"' || undefined,
   } as const;

@@ -9,13 +9,13 @@ import { originOf } from "../file-changes.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { readPrefixes } from "../folders/lookup.ts";
 import { putFolder, putFolders } from "../folders/write.ts";
-import { isS3Version, type Marker, namedAtOf, readMarkerPositions } from "../history/entries.ts";
+import { type DeleteMarker, isS3Version, namedAtOf, readMarkerPositions } from "../history/entries.ts";
 import { changeEvent } from "../history/write.ts";
 import { migrationKey, publicationsKey } from "../keys.ts";
-import { nameBefore } from "../names.ts";
+import { originalName } from "../names.ts";
 import { readClient, readFile } from "../tables.ts";
 import type { CatalogView, CommandOf, FileRecord, Outcome } from "../types.ts";
-import { hasReleasedRows, markedBucket, releasedFolders } from "./folders.ts";
+import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "./folders.ts";
 
 export function decideMigrate(
   draft: Draft,
@@ -38,15 +38,16 @@ export function decideFinishMigration(draft: Draft): Outcome {
 /** Migrates all rules and publications of the client, and the marker file of one bucket, which stays as an ordinary file. */
 export function migrateBucket(draft: Draft, index: LogIndex, clientId: ClientId, bucket: string): void {
   const client = readClient(draft, clientId);
-  if (client === undefined || !hasReleasedRows(draft)) return;
+  if (client === undefined || !hasLegacyRows(draft)) return;
   if (client.hasRules === true || draft.get(publicationsKey(clientId)) !== undefined) {
-    const folders = releasedFolders(draft, clientId);
+    const folders = legacyFolders(draft, clientId);
     draft.putPublications(clientId, []);
     draft.putRules(client, []);
     putFolders(draft, index, clientId, folders);
   }
-  const marked = readPrefixes(draft, clientId, bucket).length === 0 ? markedBucket(draft, clientId, bucket) : undefined;
-  if (marked !== undefined) putFolder(draft, index, clientId, marked);
+  const fromMarker =
+    readPrefixes(draft, clientId, bucket).length === 0 ? bucketFromMarkerFile(draft, clientId, bucket) : undefined;
+  if (fromMarker !== undefined) putFolder(draft, index, clientId, fromMarker);
 }
 
 /** Level 4 stores `namedAt` with every noncurrent version. */
@@ -60,7 +61,7 @@ export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false)
   changeEvent(draft, undefined, impliedMarker(draft, file, isNewest));
   // A key that may only add could leave a name with two versions `null`.
   const current =
-    file.s3Version === "null" ? readFile(draft, file.clientId, nameBefore(file.name) ?? file.name) : undefined;
+    file.s3Version === "null" ? readFile(draft, file.clientId, originalName(file.name) ?? file.name) : undefined;
   const isSecondNull = current !== undefined && current.s3Version !== "own";
   const migrated: FileRecord = { ...file, namedAt: namedAtOf(file), ...(isSecondNull && { s3Version: "own" }) };
   draft.changeFile(file, migrated);
@@ -71,9 +72,9 @@ export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false)
  * Level 3 stores no delete markers. It shows one behind a version that was deleted, and behind the newest version of S3 where the
  * name has no file. Its id is made of the version's, which S3's clients may hold, and so stays.
  */
-export function impliedMarker(view: CatalogView, file: FileRecord, isNewest: boolean): Marker | undefined {
+export function impliedMarker(view: CatalogView, file: FileRecord, isNewest: boolean): DeleteMarker | undefined {
   const { clientId, ended } = file;
-  const name = nameBefore(file.name);
+  const name = originalName(file.name);
   if (ended === undefined || name === undefined || isMigrated(file)) return undefined;
   const isListed = isS3Version(file);
   const isLatest = () =>

@@ -3,7 +3,7 @@
  * those of its row that have left the window.
  */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
-import { checkedRow, findInRow, type RecentCommand, releasedRecordBytes } from "../journal/command-rows.ts";
+import { checkedRow, findInRow, legacyRecordBytes, type RecentCommand } from "../journal/command-rows.ts";
 import { indexAt, indexBytes } from "../journal/ring.ts";
 import { commandKey, commandRowKey, commandRows } from "../keys.ts";
 import { commandWindowEntries } from "../limits.ts";
@@ -11,35 +11,35 @@ import type { Overlay } from "../overlay.ts";
 import type { CatalogView } from "../types.ts";
 import { writeUuid } from "../uuid-bytes.ts";
 
-export function findReleasedCommand(view: CatalogView, id: CommandId, firstBytes: number): RecentCommand | undefined {
-  return findInRow(view.get(commandKey(id)), releasedRecordBytes, id, firstBytes);
+export function findLegacyCommand(view: CatalogView, id: CommandId, prefixBytes: number): RecentCommand | undefined {
+  return findInRow(view.get(commandKey(id)), legacyRecordBytes, id, prefixBytes);
 }
 
 /** Remembers the command at `index` for `windowEntries` at least. */
-export function addReleasedCommand(draft: Overlay, { index, id }: RecentCommand, windowEntries: number): void {
+export function addLegacyCommand(draft: Overlay, { index, id }: RecentCommand, windowEntries: number): void {
   const key = commandKey(id);
-  const before = checkedRow(draft.get(key) ?? Buffer.of(), releasedRecordBytes);
+  const before = checkedRow(draft.get(key) ?? Buffer.of(), legacyRecordBytes);
   let keptBytes = 0;
   while (keptBytes < before.length && indexAt(before, keptBytes) > index - windowEntries)
-    keptBytes += releasedRecordBytes;
-  const row = Buffer.allocUnsafe(releasedRecordBytes + keptBytes);
+    keptBytes += legacyRecordBytes;
+  const row = Buffer.allocUnsafe(legacyRecordBytes + keptBytes);
   row.writeUIntBE(index, 0, indexBytes);
   writeUuid(row, indexBytes, id);
-  before.copy(row, releasedRecordBytes, 0, keptBytes);
+  before.copy(row, legacyRecordBytes, 0, keptBytes);
   draft.write(key, row);
 }
 
-/** Removes all rows, and calls `take` in log order with each command of the window: its index, and where its id is. */
-export function takeReleasedCommands(draft: Overlay, take: (index: LogIndex, row: Buffer, idAt: number) => void): void {
+/** Removes all rows, and calls `visit` in log order with each command of the window: its index, and where its id is. */
+export function drainLegacyCommands(draft: Overlay, visit: (index: LogIndex, row: Buffer, idAt: number) => void): void {
   const commands: { readonly index: LogIndex; readonly row: Buffer; readonly at: number }[] = [];
   for (let number = 0; number < commandRows; number++) {
     const key = commandRowKey(number);
     const value = draft.get(key);
     if (value === undefined) continue;
-    const row = checkedRow(value, releasedRecordBytes);
-    for (let at = 0; at < row.length; at += releasedRecordBytes) commands.push({ index: indexAt(row, at), row, at });
+    const row = checkedRow(value, legacyRecordBytes);
+    for (let at = 0; at < row.length; at += legacyRecordBytes) commands.push({ index: indexAt(row, at), row, at });
     draft.write(key, undefined);
   }
   commands.sort((one, other) => one.index - other.index);
-  for (const { index, row, at } of commands.slice(-commandWindowEntries)) take(index, row, at + indexBytes);
+  for (const { index, row, at } of commands.slice(-commandWindowEntries)) visit(index, row, at + indexBytes);
 }

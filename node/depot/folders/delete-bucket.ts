@@ -1,50 +1,50 @@
 import { DepositoError } from "../../base/errors.ts";
 import { foldersIn } from "../../catalog/folders/lookup.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
-import { requireWhole } from "../allowed.ts";
+import { requireFullAccess } from "../allowed.ts";
 import type { Grant } from "../grant.ts";
-import { type AskedSetting, orderOnce, orderSetting } from "../order-once.ts";
-import { deleteMarkedBucket, isReleased, wroteAtLevel3 } from "../released/buckets.ts";
-import { isEmpty } from "./bucket-contents.ts";
+import { proposeOnce, proposeSetting, type SettingContext } from "../order-once.ts";
+import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "../released/buckets.ts";
+import { isBucketEmpty } from "./bucket-contents.ts";
 import type { FolderOptions } from "./options.ts";
 
-export interface BucketDeletion extends AskedSetting {
+export interface DeleteBucketContext extends SettingContext {
   /** Removes what else goes with the bucket, once it was found empty. */
   readonly whenEmpty?: (() => Promise<void>) | undefined;
 }
 
 /** Each further one needs a file or a setting that came during the one before, and left the bucket empty. */
-const mostAttempts = 8;
+const maxAttempts = 8;
 
 /** False: it is not empty. See `catalog/folders/decide-folders.ts` for the two commands. */
 export async function deleteBucket(
   options: FolderOptions,
   grant: Grant,
   bucket: string,
-  { whenEmpty, ...asked }: BucketDeletion,
+  { whenEmpty, ...context }: DeleteBucketContext,
 ): Promise<boolean> {
   const { replication, clock } = options;
   const { catalog } = replication;
   const { clientId } = grant;
-  const mayGo = async () => {
-    if (!(await isEmpty(options, grant, bucket))) return false;
-    if (!isReleased(options)) requireRights(options, grant, bucket);
+  const mayDelete = async () => {
+    if (!(await isBucketEmpty(options, grant, bucket))) return false;
+    if (!isLegacyLevel(options)) requireRights(options, grant, bucket);
     return true;
   };
   // The bucket of this name is another one than an earlier attempt of the request has deleted.
-  if (asked.commands?.former(catalog)?.type === "done") return true;
-  if (!(await mayGo())) return false;
+  if (context.idempotency?.storedResponse(catalog)?.type === "done") return true;
+  if (!(await mayDelete())) return false;
   // Where the level is raised during the request, the removal of the marker file may use up its id.
-  const once = isReleased(options) ? { hasLeft: asked.hasLeft } : asked;
-  if (await wroteAtLevel3(options, () => deleteMarkedBucket(options, grant, bucket, { ...asked, whenEmpty })))
+  const deleteContext = isLegacyLevel(options) ? { isAborted: context.isAborted } : context;
+  if (await tryLegacyWrite(options, () => deleteMarkedBucket(options, grant, bucket, { ...context, whenEmpty })))
     return true;
-  for (let attempt = 1; attempt <= mostAttempts; attempt++) {
+  for (let attempt = 1; attempt <= maxAttempts; attempt++) {
     const command = { type: "delete-bucket", clientId, folder: bucket, at: clock.wallMs() } as const;
-    await orderSetting(replication, command, { hasLeft: asked.hasLeft }, grant);
+    await proposeSetting(replication, command, { isAborted: context.isAborted }, grant);
     const emptyAt = replication.applied;
-    if (!(await mayGo())) return false;
+    if (!(await mayDelete())) return false;
     await whenEmpty?.();
-    const outcome = await orderOnce(replication, { ...command, emptyAt }, once, grant);
+    const outcome = await proposeOnce(replication, { ...command, emptyAt }, deleteContext, grant);
     if (outcome.type !== "refused") return true;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
   }
@@ -55,5 +55,5 @@ export async function deleteBucket(
 function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))
-    requireWhole(grant, "delete a bucket that has rules or is published");
+    requireFullAccess(grant, "delete a bucket that has rules or is published");
 }

@@ -8,32 +8,32 @@ import { encodeRules, type FolderRules } from "../../catalog/rules.ts";
 import { readClient } from "../../catalog/tables.ts";
 import type { CatalogReader } from "../../catalog/types.ts";
 
-const counts = {
-  rules: { most: 1000, refusal: "folders can have rules: remove those of some" },
-  publication: { most: 100, refusal: "folders are public: unpublish some" },
+const folderLimits = {
+  rules: { max: 1000, refusal: "folders can have rules: remove those of some" },
+  publication: { max: 100, refusal: "folders are public: unpublish some" },
 } as const;
 /** One command carries all rules of a bucket, besides the bucket's name and a few fields of its own. */
 const maxRulesBytes = maxProposalBytes - maxNameBytes - 256;
 
 /** Before `added` more folders of a client get rules, or are published. @throws {DepositoError} `limit-reached` */
-export async function requireFewFolders(
+export async function checkFolderLimit(
   catalog: CatalogReader,
   clientId: ClientId,
-  kind: keyof typeof counts,
+  kind: keyof typeof folderLimits,
   added: number,
 ): Promise<void> {
-  const { most, refusal } = counts[kind];
+  const { max, refusal } = folderLimits[kind];
   const rows = readClient(catalog, clientId)?.folders?.count;
-  if (added <= 0 || (rows !== undefined && rows + added <= most)) return;
+  if (added <= 0 || (rows !== undefined && rows + added <= max)) return;
   const folders = await allFolders(catalog, clientId);
-  if (folders.filter((folder) => folder[kind] !== undefined).length + added > most)
-    throw new DepositoError("limit-reached", `${most} ${refusal}`);
+  if (folders.filter((folder) => folder[kind] !== undefined).length + added > max)
+    throw new DepositoError("limit-reached", `${max} ${refusal}`);
 }
 
 /** For rules that one command may have to carry. @throws {DepositoError} `limit-reached` */
-export function requireSmallRules(after: readonly FolderRules[], before: readonly FolderRules[], whose: string): void {
+export function checkRulesSize(after: readonly FolderRules[], before: readonly FolderRules[], scope: string): void {
   const sizeBytes = encodeRules(after).length;
   if (sizeBytes <= maxRulesBytes || sizeBytes <= encodeRules(before).length) return;
-  const limit = `the rules of ${whose} would take ${sizeBytes} bytes, and the limit is ${maxRulesBytes}`;
+  const limit = `the rules of ${scope} would take ${sizeBytes} bytes, and the limit is ${maxRulesBytes}`;
   throw new DepositoError("limit-reached", `${limit}: remove some, or shorten lifecycle configurations`);
 }

@@ -1,12 +1,12 @@
-import type { Pace } from "../../base/spare-time.ts";
-import type { Turns } from "../../base/turns.ts";
-import type { DepotOptions } from "../options.ts";
-import type { Depot } from "../types.ts";
+import type { Throttle } from "../../base/spare-time.ts";
+import type { TickLimiter } from "../../base/turns.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Service } from "../types.ts";
 
 /** What the verbs for rules, publications and buckets work with. */
-export interface FolderOptions extends DepotOptions {
-  readonly pace: Pace;
-  readonly turns: Turns;
+export interface FolderOptions extends ServiceOptions {
+  readonly throttle: Throttle;
+  readonly ticks: TickLimiter;
   /** For the marker files of level 3. */
-  readonly files: Pick<Depot, "deposit" | "edit" | "remove">;
+  readonly files: Pick<Service, "deposit" | "edit" | "remove">;
 }

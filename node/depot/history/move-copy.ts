@@ -8,20 +8,20 @@
 import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
 import { rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { staysInHistory } from "../../catalog/history/write.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import { storingMembers } from "../../catalog/members.ts";
-import { enoughCopies } from "../../catalog/replica-count.ts";
+import { writeQuorum } from "../../catalog/replica-count.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
 import type { CatalogView, FileRecord, WallMs } from "../../catalog/types.ts";
 import { BodyReader } from "../body-reader.ts";
-import { chooseNodesFor, requireReserve, requireTakers } from "../choose-nodes.ts";
+import { chooseNodesFor, requireCandidates, requireReserve } from "../choose-nodes.ts";
 import { type CopyPlan, copyReplicas, type DurableCopies } from "../copies.ts";
 import type { Grant } from "../grant.ts";
-import type { DepotOptions } from "../options.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { RetrieveOptions } from "../retrieve.ts";
 import { streamCopies } from "../stream-copies.ts";
-import type { Asked, EditRequest } from "../types.ts";
-import { bytesOf } from "./restore.ts";
+import type { EditRequest, RequestContext } from "../types.ts";
+import { streamRecord } from "./restore.ts";
 
 /** The file that an edit has to copy, by this node's catalog; undefined if it copies none. */
 export function fileToCopy(
@@ -30,7 +30,7 @@ export function fileToCopy(
   { name, newName = name }: Pick<EditRequest, "name" | "newName">,
   at: WallMs,
 ): FileRecord | undefined {
-  if (newName === name || !hasStoredModel(readLevel(catalog))) return undefined;
+  if (newName === name || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
   const rules = rulesOfClient(catalog, readClient(catalog, clientId), name);
   const file = rules.s3Versions === undefined ? undefined : readFile(catalog, clientId, name);
   return file !== undefined && staysInHistory(file, rules, { at }) ? file : undefined;
@@ -38,34 +38,34 @@ export function fileToCopy(
 
 /** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` */
 export function planCopy(
-  options: DepotOptions,
-  { grant, whenLeft }: Asked,
+  options: ServiceOptions,
+  { grant, onAbort }: RequestContext,
   { blob: { sizeBytes } }: FileRecord,
   replicas: ReplicaCount,
 ): CopyPlan {
   const members = options.replication.members();
   const count = Math.min(replicas, storingMembers(members).length);
-  const enough = enoughCopies(count, members);
-  const blobId = newBlobId(options.chance);
+  const minCopies = writeQuorum(count, members);
+  const blobId = newBlobId(options.random);
   const chosen = chooseNodesFor(options, grant, blobId, sizeBytes);
   requireReserve(chosen, count);
-  requireTakers(chosen, enough, sizeBytes);
-  const { takers, ranking, lives } = chosen;
-  return { clientId: grant.clientId, whenLeft, blobId, takers, ranking, lives, count, enough };
+  requireCandidates(chosen, minCopies, sizeBytes);
+  const { candidates, ranking, epochs } = chosen;
+  return { clientId: grant.clientId, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
 }
 
 /** @throws {DepositoError} `file-lost`, `not-enough-nodes`, `not-enough-space`, `upload-aborted`; nothing is kept then. */
 export async function makeCopy(
   options: RetrieveOptions,
-  request: Asked,
+  request: RequestContext,
   source: FileRecord,
   plan: CopyPlan,
 ): Promise<DurableCopies> {
-  const made = await copyReplicas(options, plan, source);
-  if (made !== undefined) return made;
+  const durable = await copyReplicas(options, plan, source);
+  if (durable !== undefined) return durable;
   const { sizeBytes, sha256 } = source.blob;
-  const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, terms: { contentType: source.contentType } };
-  const body = new BodyReader({ ...declared, body: bytesOf(options, source, request) }, sizeBytes);
+  const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, metadata: { contentType: source.contentType } };
+  const body = new BodyReader({ ...declared, body: streamRecord(options, source, request) }, sizeBytes);
   try {
     return await streamCopies(options, plan, body, sizeBytes);
   } finally {

@@ -1,9 +1,9 @@
-import type { Turns } from "../../base/turns.ts";
-import type { DepotOptions } from "../options.ts";
+import type { TickLimiter } from "../../base/turns.ts";
+import type { ServiceOptions } from "../options.ts";
 import type { HistorySource } from "./reader.ts";
 
-export type HistoryOptions = DepotOptions & { readonly turns: Turns };
+export type VersionOptions = ServiceOptions & { readonly ticks: TickLimiter };
 
-export function sourceOf({ replication, turns }: HistoryOptions): HistorySource {
-  return { catalog: replication.catalog, turns };
+export function historySourceOf({ replication, ticks }: VersionOptions): HistorySource {
+  return { catalog: replication.catalog, ticks };
 }

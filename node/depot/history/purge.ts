@@ -3,40 +3,40 @@ import { DepositoError } from "../../base/errors.ts";
 import type { Version } from "../../base/ids.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/history/entries.ts";
 import { readVersionAt } from "../../catalog/history/read-entry.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import type { FileName } from "../../catalog/names.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
 import { readFile, readLevel } from "../../catalog/tables.ts";
 import type { FileCommand } from "../../catalog/types.ts";
 import { forbidden, requireWrite } from "../allowed.ts";
 import { LockedFiles } from "../locked-files.ts";
-import { BatchOrders } from "../many/batch-orders.ts";
-import type { ManyCommands } from "../many/many-commands.ts";
+import { BatchProposer } from "../many/batch-orders.ts";
+import type { BatchIdempotency } from "../many/many-commands.ts";
 import { proposeAllAs } from "../propose.ts";
 import { fileNotFound } from "../record.ts";
 import { migrateName } from "../released/versions.ts";
-import type { Asked } from "../types.ts";
-import { type HistoryOptions, sourceOf } from "./options.ts";
+import type { RequestContext } from "../types.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./reader.ts";
 
-interface Purge extends Pick<Asked, "grant" | "hasLeft"> {
+interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
   /** Where the request may be repeated: then it removes nothing that came since. */
-  readonly commands?: ManyCommands | undefined;
+  readonly idempotency?: BatchIdempotency | undefined;
 }
 
-export interface NamePurge extends Purge {
+export interface PurgeNameRequest extends PurgeRequest {
   readonly name: FileName;
   /** Left out: the whole history. */
   readonly version: Version | undefined;
 }
 
-export interface FolderPurge extends Purge {
+export interface PurgeFolderRequest extends PurgeRequest {
   readonly prefix: string;
   /** The last name of the page before. */
   readonly after: FileName | undefined;
 }
 
-export interface FolderPurged {
+export interface PurgeFolderResult {
   readonly versions: number;
   readonly bytes: number;
   /** Versions that stay. */
@@ -44,19 +44,19 @@ export interface FolderPurged {
   readonly next: FileName | undefined;
 }
 
-const commandsAtOnce = 256;
+const commandsPerBatch = 256;
 const entriesPerPage = 4096;
 
 /**
  * @throws {DepositoError} `file-not-found`: there is nothing; `invalid-query`: the version is the current one; `forbidden`: some are
  *   locked, or the key may not; `no-quorum`
  */
-export async function purgeName(options: HistoryOptions, request: NamePurge): Promise<void> {
+export async function purgeName(options: VersionOptions, request: PurgeNameRequest): Promise<void> {
   const { grant, name, version } = request;
   const { catalog } = options.replication;
   requireWrite(grant, name);
-  const work = new PurgeWork(options, request);
-  if (version === undefined) await work.run({ of: { name } }, Number.POSITIVE_INFINITY);
+  const purger = new Purger(options, request);
+  if (version === undefined) await purger.run({ of: { name } }, Number.POSITIVE_INFINITY);
   else {
     const record = readVersionAt(catalog, grant.clientId, name, version);
     if (
@@ -65,48 +65,48 @@ export async function purgeName(options: HistoryOptions, request: NamePurge): Pr
     )
       throw new DepositoError("invalid-query", `version ${version} is the file as it is now: delete the file`);
     await migrateName(options, { clientId: grant.clientId, name });
-    if (record !== undefined) await work.remove({ type: "version", name, position: version, record });
+    if (record !== undefined) await purger.remove({ type: "version", name, position: version, record });
   }
-  if (work.found === 0 && !work.isRepeated) throw fileNotFound();
-  const refusal = work.locked.refusal(version === undefined ? "all others are removed" : "remove it then");
+  if (purger.found === 0 && !purger.isRetry) throw fileNotFound();
+  const refusal = purger.locked.refusal(version === undefined ? "all others are removed" : "remove it then");
   if (refusal !== undefined) throw refusal;
 }
 
 /** A page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
-export async function purgeFolder(options: HistoryOptions, request: FolderPurge): Promise<FolderPurged> {
+export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
   const { grant, after } = request;
   if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
-  const prefix = grant.within(request.prefix);
-  const work = new PurgeWork(options, request);
+  const prefix = grant.narrowPrefix(request.prefix);
+  const purger = new Purger(options, request);
   const next =
     prefix === undefined
       ? undefined
-      : await work.run({ of: { prefix }, after: after && { name: after } }, entriesPerPage);
-  return { ...work.removed, locked: work.locked.count, next };
+      : await purger.run({ of: { prefix }, after: after && { name: after } }, entriesPerPage);
+  return { ...purger.removed, locked: purger.locked.count, next };
 }
 
-class PurgeWork {
+class Purger {
   readonly locked: LockedFiles;
   readonly removed = { versions: 0, bytes: 0 };
   found = 0;
-  readonly #options: HistoryOptions;
-  readonly #request: Purge;
-  readonly #batches: BatchOrders;
+  readonly #options: VersionOptions;
+  readonly #request: PurgeRequest;
+  readonly #proposer: BatchProposer;
   /** What has ended after this entry came since the first attempt. */
   readonly #since: number | undefined;
-  #due: HistoryEntry[] = [];
+  #pending: HistoryEntry[] = [];
   /** Names of which a version stays. */
   readonly #kept = new Set<FileName>();
 
-  constructor(options: HistoryOptions, request: Purge) {
+  constructor(options: VersionOptions, request: PurgeRequest) {
     this.#options = options;
     this.#request = request;
     this.locked = new LockedFiles(options.clock.wallMs());
-    this.#batches = new BatchOrders(options.replication, request.commands);
-    this.#since = request.commands?.before(options.replication.catalog)?.since;
+    this.#proposer = new BatchProposer(options.replication, request.idempotency);
+    this.#since = request.idempotency?.previousAttempt(options.replication.catalog)?.since;
   }
 
-  get isRepeated(): boolean {
+  get isRetry(): boolean {
     return this.#since !== undefined;
   }
 
@@ -115,13 +115,13 @@ class PurgeWork {
     await this.#flush();
   }
 
-  /** Ends with the first name beyond `mostEntries`, and returns it then. */
-  async run(scope: Pick<HistoryScope, "of" | "after">, mostEntries: number): Promise<FileName | undefined> {
+  /** Ends with the first name beyond `maxEntries`, and returns it then. */
+  async run(scope: Pick<HistoryScope, "of" | "after">, maxEntries: number): Promise<FileName | undefined> {
     const { clientId } = this.#request.grant;
-    const reader = new HistoryReader(sourceOf(this.#options), {
+    const reader = new HistoryReader(historySourceOf(this.#options), {
       ...scope,
       clientId,
-      wanted: commandsAtOnce,
+      sizeHint: commandsPerBatch,
       tables: "noncurrent",
     });
     // A delete marker of S3 hides the versions below it, so it goes only after all of them.
@@ -129,7 +129,7 @@ class PurgeWork {
     let last: FileName | undefined;
     let newer = 0;
     let entry = await reader.next();
-    for (; entry !== undefined && (this.found < mostEntries || entry.name === last); entry = await reader.next()) {
+    for (; entry !== undefined && (this.found < maxEntries || entry.name === last); entry = await reader.next()) {
       if (entry.name !== last) {
         await migrateName(this.#options, { clientId, name: entry.name });
         newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
@@ -140,12 +140,12 @@ class PurgeWork {
       if (endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
       else if (entry.type === "marker" && isS3Version(entry)) markers.push(entry);
       else this.#add(entry);
-      if (this.#due.length === commandsAtOnce) await this.#flush();
+      if (this.#pending.length === commandsPerBatch) await this.#flush();
     }
     await this.#flush();
     for (const marker of markers.toReversed()) {
       if (!this.#kept.has(marker.name)) this.#add(marker);
-      if (this.#due.length === commandsAtOnce) await this.#flush();
+      if (this.#pending.length === commandsPerBatch) await this.#flush();
     }
     await this.#flush();
     return entry === undefined ? undefined : last;
@@ -153,19 +153,19 @@ class PurgeWork {
 
   #add(entry: HistoryEntry): void {
     this.found += 1;
-    if (entry.type === "version" && this.locked.takes(entry.record)) this.#kept.add(entry.name);
+    if (entry.type === "version" && this.locked.addIfLocked(entry.record)) this.#kept.add(entry.name);
     // Level 3 stores nothing but versions.
-    else if (entry.type === "version" || hasStoredModel(readLevel(this.#options.replication.catalog)))
-      this.#due.push(entry);
+    else if (entry.type === "version" || hasFolderAndVersionRows(readLevel(this.#options.replication.catalog)))
+      this.#pending.push(entry);
   }
 
   async #flush(): Promise<void> {
-    const { grant, hasLeft } = this.#request;
-    const entries = this.#due;
-    this.#due = [];
+    const { grant, isAborted } = this.#request;
+    const entries = this.#pending;
+    this.#pending = [];
     if (entries.length === 0) return;
-    const orders = entries.map((entry) => ({ ...this.#commandFor(entry), asker: { hasLeft } }));
-    const outcomes = await proposeAllAs(grant, this.#batches, orders);
+    const proposals = entries.map((entry) => ({ ...this.#commandFor(entry), requester: { isAborted } }));
+    const outcomes = await proposeAllAs(grant, this.#proposer, proposals);
     for (const [at, entry] of entries.entries()) {
       const outcome = outcomes[at];
       // Another request may have removed it.
@@ -177,12 +177,12 @@ class PurgeWork {
   }
 
   #commandFor(entry: HistoryEntry): FileCommand {
-    const facts = { clientId: this.#request.grant.clientId, at: this.#options.clock.wallMs() };
-    if (entry.type !== "version") return { type: "remove-entry", ...facts, name: entry.name, entry: refOf(entry) };
+    const fields = { clientId: this.#request.grant.clientId, at: this.#options.clock.wallMs() };
+    if (entry.type !== "version") return { type: "remove-entry", ...fields, name: entry.name, entry: refOf(entry) };
     // By its hidden name, so that it stays if it has become current meanwhile.
     return {
       type: "remove",
-      ...facts,
+      ...fields,
       name: entry.record.name,
       preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
     };

@@ -1,6 +1,6 @@
 /** Reads the histories of many names. S3's versions, `history`, the trash, reverts and purges all read through here. */
 import type { ClientId } from "../../base/ids.ts";
-import type { Turns } from "../../base/turns.ts";
+import type { TickLimiter } from "../../base/turns.ts";
 import {
   type EntryRef,
   entryTypes,
@@ -14,7 +14,7 @@ import { entryOf } from "../../catalog/history/read-entry.ts";
 import type { KeyRange } from "../../catalog/key-space.ts";
 import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
-import { type FileName, formerName, formerNames } from "../../catalog/names.ts";
+import { type FileName, noncurrentName, noncurrentPrefixOf } from "../../catalog/names.ts";
 import { impliedMarker } from "../../catalog/released/migrate.ts";
 import { type Row, readFile } from "../../catalog/tables.ts";
 import type { CatalogReader } from "../../catalog/types.ts";
@@ -22,7 +22,7 @@ import { RowStream } from "./row-stream.ts";
 
 export interface HistorySource {
   readonly catalog: CatalogReader;
-  readonly turns: Turns;
+  readonly ticks: TickLimiter;
 }
 
 export interface HistoryScope {
@@ -32,7 +32,7 @@ export interface HistoryScope {
   /** Without an entry it goes on with the next name. With one, that name's current version comes again first. */
   readonly after?: { readonly name: string; readonly entry?: EntryRef | undefined } | undefined;
   /** About so many entries are needed. */
-  readonly wanted: number;
+  readonly sizeHint: number;
   /** Only the current versions, or only the other entries; left out: all. */
   readonly tables?: "current" | "noncurrent" | undefined;
 }
@@ -63,31 +63,31 @@ export class HistoryReader {
   #listed: string | undefined;
   #current: HistoryEntry | undefined;
 
-  constructor({ catalog, turns }: HistorySource, { clientId, of, after, wanted, tables }: HistoryScope) {
+  constructor({ catalog, ticks }: HistorySource, { clientId, of, after, sizeHint, tables }: HistoryScope) {
     this.#catalog = catalog;
     this.#after = after;
     const prefix = "name" in of ? `${of.name}\0` : of.prefix;
     const table = (rangeOf: Table["rangeOf"], read: Table["read"], from?: Uint8Array): Table => {
       const start = from ?? (after && rangeOf(`${after.name}\0`).before);
       const range = start === undefined ? rangeOf(prefix) : rangeFrom(rangeOf(prefix), start);
-      return { rows: new RowStream(catalog, turns, range, wanted), read, rangeOf, head: undefined };
+      return { rows: new RowStream(catalog, ticks, range, sizeHint), read, rangeOf, head: undefined };
     };
     const version = (row: Row) => entryOf(listedFile(clientId, row));
     const name = after?.name as FileName;
     const entry = after?.entry;
     const current = (text: string): KeyRange =>
       text.endsWith("\0")
-        ? keyAlone(fileKey(clientId, text.slice(0, -1) as FileName))
+        ? singleKeyRange(fileKey(clientId, text.slice(0, -1) as FileName))
         : fileRange(clientId, text, undefined);
-    const noncurrent = (text: string) => fileRange(clientId, formerNames(text), undefined);
+    const noncurrent = (text: string) => fileRange(clientId, noncurrentPrefixOf(text), undefined);
     const history = [
-      table(noncurrent, version, entry && fileKey(clientId, formerName(name, entry.position))),
+      table(noncurrent, version, entry && fileKey(clientId, noncurrentName(name, entry.position))),
       table((text) => eventRange(clientId, text), eventOfRow, entry && keyOfEvent(clientId, name, entry)),
     ];
     // The current version of one name is a single read.
     const hasCurrent = tables !== "noncurrent";
-    const isDue = hasCurrent && (after === undefined || entry !== undefined);
-    const file = "name" in of && isDue ? readFile(catalog, clientId, of.name) : undefined;
+    const includesCurrent = hasCurrent && (after === undefined || entry !== undefined);
+    const file = "name" in of && includesCurrent ? readFile(catalog, clientId, of.name) : undefined;
     this.#pending = file && entryOf(file);
     this.#current = this.#pending;
     this.#tables = [
@@ -119,7 +119,7 @@ export class HistoryReader {
     for (const table of this.#tables) {
       if (table.head !== undefined && !isSkipped(table.head.entry)) continue;
       table.head = undefined;
-      table.rows.leap(table.rangeOf(prefix).before);
+      table.rows.seek(table.rangeOf(prefix).before);
     }
   }
 
@@ -127,7 +127,7 @@ export class HistoryReader {
     const pending = this.#pending;
     this.#pending = undefined;
     if (pending !== undefined) return pending;
-    const entry = await this.#merged();
+    const entry = await this.#nextMerged();
     if (entry === undefined) return undefined;
     if (isCurrent(entry)) this.#current = entry;
     // The tables are read at different moments, between which the current version may have been replaced.
@@ -141,14 +141,14 @@ export class HistoryReader {
     return marker ?? entry;
   }
 
-  async #merged(): Promise<HistoryEntry | undefined> {
+  async #nextMerged(): Promise<HistoryEntry | undefined> {
     let first: Table | undefined;
     for (const table of this.#tables) {
-      const row = table.head === undefined ? await table.rows.head() : undefined;
+      const row = table.head === undefined ? await table.rows.peek() : undefined;
       if (row !== undefined) {
         const entry = table.read(row);
         table.head = { entry, name: Buffer.from(entry.name) };
-        table.rows.pass();
+        table.rows.advance();
       }
       if (table.head !== undefined && (first?.head === undefined || comesBefore(table.head, first.head))) first = table;
     }
@@ -176,6 +176,6 @@ function comesBefore(one: NonNullable<Table["head"]>, other: NonNullable<Table["
   return byName === 0 ? !isCurrent(other.entry) && compareEntries(one.entry, other.entry) < 0 : byName < 0;
 }
 
-function keyAlone(key: Uint8Array): KeyRange {
+function singleKeyRange(key: Uint8Array): KeyRange {
   return { from: key, before: keyAfter(key) };
 }

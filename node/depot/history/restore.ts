@@ -5,24 +5,24 @@
 import { DepositoError } from "../../base/errors.ts";
 import { parseReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { passingCopy } from "../../base/passing-bytes.ts";
+import { copyTransient } from "../../base/passing-bytes.ts";
 import { rulesOf } from "../../catalog/folders/lookup.ts";
 import { isS3Version } from "../../catalog/history/entries.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import { isLocked } from "../../catalog/locks.ts";
 import { storingMembers } from "../../catalog/members.ts";
-import { type FileName, nameBefore } from "../../catalog/names.ts";
+import { type FileName, originalName } from "../../catalog/names.ts";
 import { readLevel } from "../../catalog/tables.ts";
 import type { CommandOf, FileRecord, Preconditions } from "../../catalog/types.ts";
 import { staysPublic } from "../../catalog/visibility.ts";
 import { chooseNodes } from "../choose-nodes.ts";
-import { comeBack } from "../released/versions.ts";
+import { legacyRestoreCommand } from "../released/versions.ts";
 import { type RetrieveOptions, retrievalOf } from "../retrieve.ts";
-import type { Asked, DepositAnswer, DepositRequest } from "../types.ts";
-import type { HistoryOptions } from "./options.ts";
+import type { DepositRequest, DepositResult, RequestContext } from "../types.ts";
+import type { VersionOptions } from "./options.ts";
 
-export type RestoreOptions = HistoryOptions &
-  RetrieveOptions & { readonly deposit: (request: DepositRequest) => Promise<DepositAnswer> };
+export type RestoreOptions = VersionOptions &
+  RetrieveOptions & { readonly deposit: (request: DepositRequest) => Promise<DepositResult> };
 
 /**
  * The command that moves the version to `name`; undefined: it has to be copied. `within`: it may be taken from other names that
@@ -34,8 +34,8 @@ export function restoreCommand(
   { name, within, seen }: Pick<CommandOf<"restore">, "name" | "within" | "seen">,
 ): CommandOf<"restore" | "edit"> | undefined {
   const at = options.clock.wallMs();
-  if (!hasStoredModel(readLevel(options.replication.catalog))) return comeBack(source, name, at);
-  const from = nameBefore(source.name) ?? source.name;
+  if (!hasFolderAndVersionRows(readLevel(options.replication.catalog))) return legacyRestoreCommand(source, name, at);
+  const from = originalName(source.name) ?? source.name;
   const isInside = from === name || (within !== undefined && from.startsWith(within));
   if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
   // S3 lists it as `null`, and the same revert may delete its name first.
@@ -63,39 +63,46 @@ export function restoreCommand(
 export async function restoreByCopy(
   options: RestoreOptions,
   source: FileRecord,
-  request: Asked & { readonly name: FileName; readonly preconditions: Preconditions },
+  request: RequestContext & { readonly name: FileName; readonly preconditions: Preconditions },
 ): Promise<FileRecord> {
   const { replication } = options;
   const { blob, contentType, attributes } = source;
   const isPublic = staysPublic(replication.catalog, source, request.name);
-  const mostReplicas = storingMembers(replication.members()).length;
-  const replicas = source.hasUsualCount === true ? undefined : Math.min(source.replicas, mostReplicas);
+  const maxReplicas = storingMembers(replication.members()).length;
+  const replicas = source.hasDefaultCount === true ? undefined : Math.min(source.replicas, maxReplicas);
   const { record } = await options.deposit({
     ...request,
-    terms: { replicas, contentType, attributes: { ...attributes, retention: undefined, isHeld: undefined, isPublic } },
+    metadata: {
+      replicas,
+      contentType,
+      attributes: { ...attributes, retention: undefined, isHeld: undefined, isPublic },
+    },
     isNewVersion: true,
     isRevert: true,
-    copies: source,
-    body: bytesOf(options, source, request),
+    copySource: source,
+    body: streamRecord(options, source, request),
     declaredBytes: blob.sizeBytes,
     declaredSha256: blob.sha256,
-    bodyAwaited: false,
-    wantBody: () => undefined,
+    expectsContinue: false,
+    requestBody: () => undefined,
   });
   return record;
 }
 
 /** Read only where no holder can copy its own replica. */
-export async function* bytesOf(
+export async function* streamRecord(
   options: RetrieveOptions,
   source: FileRecord,
-  { whenLeft }: Asked,
+  { onAbort }: RequestContext,
 ): AsyncGenerator<Uint8Array> {
-  const gone = new AbortController();
-  const stopWatching = whenLeft?.(() => gone.abort(new DepositoError("upload-aborted", "the client went away")));
+  const aborter = new AbortController();
+  const stopWatching = onAbort?.(() => aborter.abort(new DepositoError("upload-aborted", "the client went away")));
   try {
-    for await (const piece of retrievalOf(options, source).read({ start: 0, end: source.blob.sizeBytes }, gone.signal))
-      yield passingCopy(piece);
+    for await (const piece of retrievalOf(options, source).read(
+      { start: 0, end: source.blob.sizeBytes },
+      aborter.signal,
+    ))
+      yield copyTransient(piece);
   } finally {
     stopWatching?.();
   }

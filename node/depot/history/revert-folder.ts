@@ -7,34 +7,34 @@
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
-import { readsAlike } from "../../catalog/attributes.ts";
+import { isSameForReaders } from "../../catalog/attributes.ts";
 import { originOf } from "../../catalog/file-changes.ts";
-import { completeSince } from "../../catalog/folders/history-reach.ts";
+import { historyCompleteSince } from "../../catalog/folders/history-reach.ts";
 import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/lookup.ts";
-import { keptFor } from "../../catalog/history/entries.ts";
-import { type Past, PastFinder } from "../../catalog/history/past.ts";
+import { historyRetentionMs } from "../../catalog/history/entries.ts";
+import { type PointInTimeEntry, PointInTimeFinder } from "../../catalog/history/past.ts";
 import { followMoves } from "../../catalog/history/read-entry.ts";
 import { countPresent } from "../../catalog/holders.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
-import { type FileName, nameBefore } from "../../catalog/names.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
+import { type FileName, originalName } from "../../catalog/names.ts";
 import { fileTag } from "../../catalog/preconditions.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
 import type { FileRules } from "../../catalog/rules.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, Preconditions, WallMs } from "../../catalog/types.ts";
-import { forbidden, withoutCounts } from "../allowed.ts";
-import { BatchOrders } from "../many/batch-orders.ts";
-import type { ManyCommands } from "../many/many-commands.ts";
+import { forbidden, redactQuotaError } from "../allowed.ts";
+import { BatchProposer } from "../many/batch-orders.ts";
+import type { BatchIdempotency } from "../many/many-commands.ts";
 import { proposeAllAs } from "../propose.ts";
-import type { Asked } from "../types.ts";
-import { sourceOf } from "./options.ts";
+import type { RequestContext } from "../types.ts";
+import { historySourceOf } from "./options.ts";
 import { HistoryReader } from "./reader.ts";
 import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
-import { lossByRevert } from "./revert.ts";
+import { checkRevertLoss } from "./revert.ts";
 
-export interface FolderRevert extends Pick<Asked, "grant" | "hasLeft" | "whenLeft"> {
+export interface RevertFolderRequest extends Pick<RequestContext, "grant" | "isAborted" | "onAbort"> {
   /** Where the request may be repeated: then each file goes back once, whatever has become of it since. */
-  readonly commands?: ManyCommands | undefined;
+  readonly idempotency?: BatchIdempotency | undefined;
   /** What the names begin with. */
   readonly folder: string;
   /** Only the file whose whole name is `folder`. */
@@ -47,7 +47,7 @@ export interface FolderRevert extends Pick<Asked, "grant" | "hasLeft" | "whenLef
 }
 
 /** Of a part of the folder, so that each request ends soon, and an interrupted one goes on where it was. */
-export interface FolderReverted {
+export interface RevertFolderResult {
   /** Files that have their content of then again. */
   readonly reverted: readonly FileName[];
   /** Files that came later, and are noncurrent versions now. */
@@ -75,54 +75,54 @@ type Step =
   | CopyStep;
 
 /** In one entry of the log. */
-const commandsAtOnce = 256;
-const copiesAtOnce = 8;
+const commandsPerBatch = 256;
+const maxConcurrentCopies = 8;
 /** Names that are changed or reported. */
 const resultsPerPage = 1024;
 const namesPerPage = 20_000;
 
 /** @throws {DepositoError} `forbidden`, `not-enough-space`, `upload-aborted`, `no-quorum` */
-export async function revertFolder(options: RestoreOptions, request: FolderRevert): Promise<FolderReverted> {
+export async function revertFolder(options: RestoreOptions, request: RevertFolderRequest): Promise<RevertFolderResult> {
   const { grant } = request;
   if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
   const seen = options.replication.applied;
-  const work = new RevertWork(options, request);
-  const repeated = request.isDryRun ? undefined : repeatedSteps(options, request);
+  const executor = new RevertExecutor(options, request);
+  const replay = request.isDryRun ? undefined : replayedSteps(options, request);
   let [names, results] = [0, 0];
-  for await (const { name, past } of pastsOf(options, request)) {
-    const planned = await sparingOthers(options, request, stepFor(options, request, { name, past, seen }), seen);
-    const step = repeated?.(name, planned) ?? planned;
-    await work.add(name, step);
+  for await (const { name, past } of statesAtTime(options, request)) {
+    const planned = await copyIfSourceStays(options, request, planStep(options, request, { name, past, seen }), seen);
+    const step = replay?.(name, planned) ?? planned;
+    await executor.add(name, step);
     names += 1;
     results += step.type === "nothing" && step.result === "unchanged" ? 0 : 1;
-    if (names === namesPerPage || results === resultsPerPage) return await work.finish(name);
+    if (names === namesPerPage || results === resultsPerPage) return await executor.finish(name);
   }
-  return await work.finish(undefined);
+  return await executor.finish(undefined);
 }
 
 /** All names behind `after` that have a file or a history, in their order. */
-async function* pastsOf(
+async function* statesAtTime(
   options: RestoreOptions,
-  { grant, folder, isExact, to, after }: FolderRevert,
-): AsyncGenerator<{ readonly name: FileName; readonly past: Past }> {
-  const prefix = grant.within(folder);
+  { grant, folder, isExact, to, after }: RevertFolderRequest,
+): AsyncGenerator<{ readonly name: FileName; readonly past: PointInTimeEntry }> {
+  const prefix = grant.narrowPrefix(folder);
   if (prefix === undefined) return;
-  const scope = { clientId: grant.clientId, of: { prefix }, after: after && { name: after }, wanted: resultsPerPage };
-  const reader = new HistoryReader(sourceOf(options), scope);
+  const scope = { clientId: grant.clientId, of: { prefix }, after: after && { name: after }, sizeHint: resultsPerPage };
+  const reader = new HistoryReader(historySourceOf(options), scope);
   for (let entry = await reader.next(); entry !== undefined; ) {
     const { name } = entry;
     // A name sorts before all others that begin with it.
     if (isExact === true && name !== folder) return;
-    const finder = new PastFinder(to);
-    for (; entry?.name === name; entry = await reader.next()) if (!finder.take(entry)) reader.skipName(name);
-    yield { name, past: finder.past };
+    const finder = new PointInTimeFinder(to);
+    for (; entry?.name === name; entry = await reader.next()) if (!finder.visit(entry)) reader.skipName(name);
+    yield { name, past: finder.result };
   }
 }
 
-function stepFor(
+function planStep(
   options: RestoreOptions,
-  { grant, folder, isExact, to }: FolderRevert,
-  { name, past, seen }: { readonly name: FileName; readonly past: Past; readonly seen: LogIndex },
+  { grant, folder, isExact, to }: RevertFolderRequest,
+  { name, past, seen }: { readonly name: FileName; readonly past: PointInTimeEntry; readonly seen: LogIndex },
 ): Step {
   const { catalog } = options.replication;
   const { clientId } = grant;
@@ -130,16 +130,16 @@ function stepFor(
   if (past === "lost") return nothing("lost");
   // Earlier steps may have moved the versions that were read.
   const current = readFile(catalog, clientId, name);
-  const source = past === "none" ? undefined : followMoves(catalog, clientId, past, (each) => grant.reaches(each));
+  const source = past === "none" ? undefined : followMoves(catalog, clientId, past, (each) => grant.covers(each));
   if (past !== "none" && source === undefined) return nothing("lost");
   if (isSameContent(source, current)) return nothing("unchanged");
-  if (lossByRevert(options, grant, name) !== undefined) return nothing("lost");
-  const preconditions = onlyOver(current);
+  if (checkRevertLoss(options, grant, name) !== undefined) return nothing("lost");
+  const preconditions = ifUnchanged(current);
   if (source === undefined) {
     const nowMs = options.clock.wallMs();
-    const { forgottenTo = 0 } = readClient(catalog, clientId) ?? {};
-    if (forgottenTo > to || nowMs - to >= historyMs(rulesOf(catalog, { clientId, name }))) return nothing("lost");
-    const keeps = hasStoredModel(readLevel(catalog))
+    const { evictedUpTo = 0 } = readClient(catalog, clientId) ?? {};
+    if (evictedUpTo > to || nowMs - to >= historyMs(rulesOf(catalog, { clientId, name }))) return nothing("lost");
+    const keeps = hasFolderAndVersionRows(readLevel(catalog))
       ? ({ isRevert: true } as const)
       : ({ sparesFormer: true } as const);
     return {
@@ -151,7 +151,7 @@ function stepFor(
   if (countPresent(source.holders) === 0) return nothing("lost");
   const command = restoreCommand(options, source, {
     name,
-    within: isExact === true ? undefined : grant.within(folder),
+    within: isExact === true ? undefined : grant.narrowPrefix(folder),
     seen,
   });
   const copy: CopyStep = { type: "copy", source, preconditions };
@@ -160,18 +160,22 @@ function stepFor(
 }
 
 /** A name that the revert leaves as it is, because it is unchanged or lost, keeps its file: other names get a copy. */
-async function sparingOthers(
+async function copyIfSourceStays(
   options: RestoreOptions,
-  request: FolderRevert,
+  request: RevertFolderRequest,
   step: Step,
   seen: LogIndex,
 ): Promise<Step> {
   if (step.type !== "command" || step.copy === undefined) return step;
   const { name } = step.copy.source;
-  const reader = new HistoryReader(sourceOf(options), { clientId: request.grant.clientId, of: { name }, wanted: 4 });
-  const finder = new PastFinder(request.to);
-  for (let entry = await reader.next(); entry !== undefined && finder.take(entry); ) entry = await reader.next();
-  return stepFor(options, request, { name, past: finder.past, seen }).type === "nothing" ? step.copy : step;
+  const reader = new HistoryReader(historySourceOf(options), {
+    clientId: request.grant.clientId,
+    of: { name },
+    sizeHint: 4,
+  });
+  const finder = new PointInTimeFinder(request.to);
+  for (let entry = await reader.next(); entry !== undefined && finder.visit(entry); ) entry = await reader.next();
+  return planStep(options, request, { name, past: finder.result, seen }).type === "nothing" ? step.copy : step;
 }
 
 /** A copy that an earlier revert has made is as good as its source. */
@@ -180,53 +184,53 @@ function isSameContent(one: FileRecord | undefined, other: FileRecord | undefine
   return (
     one.blob.sha256 === other.blob.sha256 &&
     one.contentType === other.contentType &&
-    readsAlike(one.attributes, other.attributes)
+    isSameForReaders(one.attributes, other.attributes)
   );
 }
 
-function onlyOver(current: FileRecord | undefined): Preconditions {
+function ifUnchanged(current: FileRecord | undefined): Preconditions {
   if (current === undefined) return { ifMatch: undefined, ifNoneMatch: { type: "any" } };
   return { ifMatch: { type: "tags", tags: [fileTag(current.blob.sha256)] }, ifNoneMatch: undefined };
 }
 
 /** How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the undo history. */
 function historyMs(rules: FileRules): number {
-  const undoMs = keptFor(rules, {});
+  const undoMs = historyRetentionMs(rules, {});
   const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
-  return isUndoOnly ? undoMs : keptFor(rules, { s3Version: "own" });
+  return isUndoOnly ? undoMs : historyRetentionMs(rules, { s3Version: "own" });
 }
 
 /** Where the same request was carried out before: what it did stays done, and what others have changed since stays as it is. */
-function repeatedSteps(
+function replayedSteps(
   { replication: { catalog } }: RestoreOptions,
-  { grant, commands }: FolderRevert,
+  { grant, idempotency }: RevertFolderRequest,
 ): ((name: FileName, planned: Step) => Step) | undefined {
-  const before = commands?.before(catalog);
-  if (before === undefined) return undefined;
+  const previous = idempotency?.previousAttempt(catalog);
+  if (previous === undefined) return undefined;
   const results = new Map<FileName, Result>();
-  for (const [name, effects] of before.effects)
-    results.set(nameBefore(name) ?? name, effects.includes("edited") ? "reverted" : "removed");
+  for (const [name, effects] of previous.effects)
+    results.set(originalName(name) ?? name, effects.includes("edited") ? "reverted" : "removed");
   return (name, planned) => {
     const current = readFile(catalog, grant.clientId, name);
-    const isLater = planned.type !== "nothing" && current !== undefined && originOf(current).version > before.since;
+    const isLater = planned.type !== "nothing" && current !== undefined && originOf(current).version > previous.since;
     const result = results.get(name) ?? (isLater ? "busy" : undefined);
     return result === undefined ? planned : { type: "nothing", result };
   };
 }
 
 /** Carries the steps out some at a time, and counts what came of them. */
-class RevertWork {
+class RevertExecutor {
   readonly #options: RestoreOptions;
-  readonly #request: FolderRevert;
-  readonly #batches: BatchOrders;
+  readonly #request: RevertFolderRequest;
+  readonly #proposer: BatchProposer;
   readonly #names: Record<Result, FileName[]> = { reverted: [], removed: [], unchanged: [], lost: [], busy: [] };
   #commands: (Extract<Step, { type: "command" }> & { readonly name: FileName })[] = [];
   #copies: (CopyStep & { readonly name: FileName })[] = [];
 
-  constructor(options: RestoreOptions, request: FolderRevert) {
+  constructor(options: RestoreOptions, request: RevertFolderRequest) {
     this.#options = options;
     this.#request = request;
-    this.#batches = new BatchOrders(options.replication, request.commands);
+    this.#proposer = new BatchProposer(options.replication, request.idempotency);
   }
 
   async add(name: FileName, step: Step): Promise<void> {
@@ -234,10 +238,10 @@ class RevertWork {
       this.#names[step.type === "copy" ? "reverted" : step.result].push(name);
     else if (step.type === "command") this.#commands.push({ ...step, name });
     else this.#copies.push({ ...step, name });
-    if (this.#commands.length === commandsAtOnce || this.#copies.length === copiesAtOnce) await this.#flush();
+    if (this.#commands.length === commandsPerBatch || this.#copies.length === maxConcurrentCopies) await this.#flush();
   }
 
-  async finish(next: FileName | undefined): Promise<FolderReverted> {
+  async finish(next: FileName | undefined): Promise<RevertFolderResult> {
     await this.#flush();
     return {
       ...this.#names,
@@ -251,14 +255,14 @@ class RevertWork {
   async #completeSince(): Promise<WallMs> {
     const { replication, clock } = this.#options;
     const { grant, folder, isExact } = this.#request;
-    const prefix = grant.within(folder) ?? folder;
+    const prefix = grant.narrowPrefix(folder) ?? folder;
     const all = await allFolders(replication.catalog, grant.clientId);
     const below = isExact === true ? [] : all.filter((each) => each.prefix.startsWith(prefix));
     const nowMs = clock.wallMs();
     const client = readClient(replication.catalog, grant.clientId);
     const ruled = below
       .filter(({ rules }) => rules?.keepFormerMs !== undefined)
-      .map((each) => completeSince([each], each.prefix, nowMs));
+      .map((each) => historyCompleteSince([each], each.prefix, nowMs));
     const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
     const suspended = [prefix, ...buckets.map((each) => each.prefix)]
       .map((name) => rulesOfClient(replication.catalog, client, name))
@@ -266,33 +270,33 @@ class RevertWork {
       .map((rules) => nowMs - historyMs(rules));
     return [...ruled, ...suspended].reduce(
       (latest, each) => Math.max(latest, each),
-      Math.max(client?.forgottenTo ?? 0, completeSince(all, prefix, nowMs)),
+      Math.max(client?.evictedUpTo ?? 0, historyCompleteSince(all, prefix, nowMs)),
     );
   }
 
   async #flush(): Promise<void> {
-    const { grant, hasLeft } = this.#request;
-    if (hasLeft?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    const { grant, isAborted } = this.#request;
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     const [copies, steps] = [this.#copies, this.#commands];
     [this.#copies, this.#commands] = [[], []];
     await Promise.all(copies.map(async (copy) => this.#names[await this.#copy(copy)].push(copy.name)));
-    const orders = steps.map(({ command }) => ({ ...command, asker: { hasLeft } }));
-    const outcomes = orders.length === 0 ? [] : await proposeAllAs(grant, this.#batches, orders);
+    const proposals = steps.map(({ command }) => ({ ...command, requester: { isAborted } }));
+    const outcomes = proposals.length === 0 ? [] : await proposeAllAs(grant, this.#proposer, proposals);
     for (const [at, { name, result }] of steps.entries()) {
       const outcome = outcomes[at];
       // A file that is to be deleted may have been moved back to its name of then.
       const isDone = outcome?.type !== "refused" || (result === "removed" && outcome.code === "file-not-found");
       if (!isDone && outcome.code !== "precondition-failed" && outcome.code !== "file-not-found")
-        throw withoutCounts(grant, refusalError(outcome));
+        throw redactQuotaError(grant, refusalError(outcome));
       this.#names[isDone ? result : "busy"].push(name);
     }
   }
 
   async #copy({ name, source, preconditions }: CopyStep & { readonly name: FileName }): Promise<Result> {
-    const { grant, hasLeft, whenLeft } = this.#request;
-    const commands = this.#request.commands?.ofFile({ name, verb: "deposit" });
+    const { grant, isAborted, onAbort } = this.#request;
+    const idempotency = this.#request.idempotency?.forFile({ name, operation: "deposit" });
     try {
-      await restoreByCopy(this.#options, source, { grant, hasLeft, whenLeft, commands, name, preconditions });
+      await restoreByCopy(this.#options, source, { grant, isAborted, onAbort, idempotency, name, preconditions });
       return "reverted";
     } catch (error) {
       if (hasCode(error, "precondition-failed")) return "busy";

@@ -1,57 +1,58 @@
-import type { Turns } from "../../base/turns.ts";
+import type { TickLimiter } from "../../base/turns.ts";
 import type { KeyRange } from "../../catalog/key-space.ts";
 import { keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { CatalogReader } from "../../catalog/types.ts";
 
-const fewestRows = 8;
-const firstRows = 64;
-const mostRows = 1024;
+const minRows = 8;
+const initialRows = 64;
+const maxRows = 1024;
 
 /** The rows of a range, one after the other. They are read some at a time, and fewer after a leap. */
 export class RowStream {
   readonly #catalog: CatalogReader;
-  readonly #turns: Turns;
+  readonly #turns: TickLimiter;
   readonly #before: Uint8Array;
   /** Where the next rows are read; undefined: there are none. */
   #from: Uint8Array | undefined;
   #rows: readonly Row[] = [];
-  #at = 0;
-  #rowsAtOnce: number;
+  #index = 0;
+  #rowsPerRead: number;
 
-  /** `wanted`: so many may be needed. */
-  constructor(catalog: CatalogReader, turns: Turns, range: KeyRange, wanted: number) {
+  /** `sizeHint`: so many may be needed. */
+  constructor(catalog: CatalogReader, ticks: TickLimiter, range: KeyRange, sizeHint: number) {
     this.#catalog = catalog;
-    this.#turns = turns;
+    this.#turns = ticks;
     this.#from = range.from;
     this.#before = range.before;
-    this.#rowsAtOnce = Math.min(firstRows, wanted);
+    this.#rowsPerRead = Math.min(initialRows, sizeHint);
   }
 
   /** Undefined: the range is at its end. */
-  async head(): Promise<Row | undefined> {
-    while (this.#at === this.#rows.length) {
+  async peek(): Promise<Row | undefined> {
+    while (this.#index === this.#rows.length) {
       if (this.#from === undefined || Buffer.compare(this.#from, this.#before) >= 0) return undefined;
-      const limit = this.#rowsAtOnce;
+      const limit = this.#rowsPerRead;
       this.#rows = await this.#catalog.range({ from: this.#from, before: this.#before, limit });
-      await this.#turns.next();
-      this.#at = 0;
+      await this.#turns.acquire();
+      this.#index = 0;
       const last = this.#rows.length < limit ? undefined : this.#rows.at(-1);
       this.#from = last && keyAfter(last.key);
-      this.#rowsAtOnce = Math.min(2 * limit, mostRows);
+      this.#rowsPerRead = Math.min(2 * limit, maxRows);
     }
-    return this.#rows[this.#at];
+    return this.#rows[this.#index];
   }
 
-  pass(): void {
-    this.#at += 1;
+  advance(): void {
+    this.#index += 1;
   }
 
   /** Passes all rows before `key`. */
-  leap(key: Uint8Array): void {
-    while (this.#at < this.#rows.length && Buffer.compare((this.#rows[this.#at] as Row).key, key) < 0) this.#at += 1;
-    if (this.#at < this.#rows.length || this.#from === undefined || Buffer.compare(this.#from, key) >= 0) return;
+  seek(key: Uint8Array): void {
+    while (this.#index < this.#rows.length && Buffer.compare((this.#rows[this.#index] as Row).key, key) < 0)
+      this.#index += 1;
+    if (this.#index < this.#rows.length || this.#from === undefined || Buffer.compare(this.#from, key) >= 0) return;
     this.#from = key;
-    this.#rowsAtOnce = Math.max(fewestRows, this.#rowsAtOnce >> 2);
+    this.#rowsPerRead = Math.max(minRows, this.#rowsPerRead >> 2);
   }
 }

@@ -6,44 +6,44 @@ import { refusalError } from "../../catalog/refusal-error.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import { requireWrite } from "../allowed.ts";
 import { proposeAs } from "../propose.ts";
-import type { Asked } from "../types.ts";
-import { type HistoryOptions, sourceOf } from "./options.ts";
+import type { RequestContext } from "../types.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
 import { findS3Entry } from "./s3-find.ts";
 import type { VersionId } from "./version-id.ts";
 
-export interface VersionEdit extends Pick<Asked, "grant" | "hasLeft" | "commands"> {
+export interface VersionEdit extends Pick<RequestContext, "grant" | "isAborted" | "idempotency"> {
   readonly name: FileName;
   readonly id: VersionId;
   /** What is left out stays. */
   readonly attributes: FileAttributes;
   /** Who asks may shorten a retention of the mode `governance`. */
-  readonly mayShorten?: true | undefined;
+  readonly bypassesGovernance?: true | undefined;
   /** Throws where the version is not as it should be. */
   readonly expect?: ((record: FileRecord) => void) | undefined;
 }
 
 /** Other requests change the file meanwhile, each time. */
-const mostAttempts = 32;
+const maxAttempts = 32;
 
 /**
  * Changes the attributes of a version, current or not. Undefined: there is none of this id.
  * @throws {DepositoError} `forbidden`, `no-quorum`
  */
 export async function editVersion(
-  options: HistoryOptions,
-  { grant, hasLeft, commands, name, id, expect, ...terms }: VersionEdit,
+  options: VersionOptions,
+  { grant, isAborted, idempotency, name, id, expect, ...changes }: VersionEdit,
 ): Promise<FileRecord | undefined> {
   const { replication, clock } = options;
   const { clientId } = grant;
   requireWrite(grant, name);
-  const former = commands?.former(replication.catalog);
-  if (former?.type === "edited") return former.record;
-  for (let attempt = 1; attempt <= mostAttempts; attempt++) {
-    const entry = await findS3Entry(sourceOf(options), { clientId, name }, id);
+  const stored = idempotency?.storedResponse(replication.catalog);
+  if (stored?.type === "edited") return stored.record;
+  for (let attempt = 1; attempt <= maxAttempts; attempt++) {
+    const entry = await findS3Entry(historySourceOf(options), { clientId, name }, id);
     if (entry?.type !== "version") return undefined;
     const { record } = entry;
     expect?.(record);
-    const command = commands?.next();
+    const command = idempotency?.next();
     const outcome = await proposeAs(grant, replication, {
       type: "edit",
       clientId,
@@ -54,9 +54,9 @@ export async function editVersion(
       contentType: undefined,
       ranking: [],
       at: clock.wallMs(),
-      ...terms,
-      ...(command === undefined ? {} : { keepsAnswer: true }),
-      asker: { hasLeft, id: command },
+      ...changes,
+      ...(command === undefined ? {} : { storesResponse: true }),
+      requester: { isAborted, id: command },
     });
     if (outcome.type === "edited") return outcome.record;
     const refusal = outcome.type === "refused" ? outcome : undefined;

@@ -4,19 +4,19 @@ import {
   type EntryRef,
   type HistoryEntry,
   isS3Version,
-  type Moved,
+  type MoveEvent,
   readEvent,
   readMarkerPositions,
 } from "../../catalog/history/entries.ts";
 import { entryOf } from "../../catalog/history/read-entry.ts";
 import type { FileName } from "../../catalog/names.ts";
 import { isMigrated } from "../../catalog/released/migrate.ts";
-import { readFile, readFileOf, readFormerNull } from "../../catalog/tables.ts";
+import { readFile, readFileByBlob, readNoncurrentNull } from "../../catalog/tables.ts";
 import type { CatalogView } from "../../catalog/types.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./reader.ts";
 import type { VersionId } from "./version-id.ts";
 
-export type S3Entry = Exclude<HistoryEntry, Moved>;
+export type S3Entry = Exclude<HistoryEntry, MoveEvent>;
 
 /** A name of a client, which need not have a file. */
 export interface NamedFile {
@@ -24,9 +24,9 @@ export interface NamedFile {
   readonly name: FileName;
 }
 
-const fewEntries = 4;
+const sizeHint = 4;
 
-export function isListed(entry: HistoryEntry): entry is S3Entry {
+export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
   if (entry.type === "moved") return false;
   return isCurrent(entry) || isS3Version(entry.type === "version" ? entry.record : entry);
 }
@@ -47,36 +47,36 @@ export async function* s3EntriesOf(
     clientId,
     of: { name },
     after: after && { name, entry: after },
-    wanted: fewEntries,
+    sizeHint,
   });
   for (let entry = await reader.next(); entry !== undefined && !predatesVersioning(entry); entry = await reader.next())
-    if (isListed(entry) && !(after !== undefined && isCurrent(entry))) yield entry;
+    if (isListedByS3(entry) && !(after !== undefined && isCurrent(entry))) yield entry;
   return undefined;
 }
 
 export async function firstS3Entry(
   source: HistorySource,
-  of: NamedFile,
+  file: NamedFile,
   after?: EntryRef,
 ): Promise<S3Entry | undefined> {
-  return (await s3EntriesOf(source, of, after).next()).value;
+  return (await s3EntriesOf(source, file, after).next()).value;
 }
 
 /** Undefined: the name has no entry with that id. */
-export async function findS3Entry(source: HistorySource, of: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
+export async function findS3Entry(source: HistorySource, file: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
   const { catalog } = source;
   switch (id.type) {
     case "null": {
-      const entry = nullEntry(catalog, of);
+      const entry = nullEntry(catalog, file);
       return id.seen === undefined || id.seen === (entry && uniqueIdOf(entry)) ? entry : undefined;
     }
     case "version": {
-      const record = readFileOf(catalog, id.blobId);
-      const entry = record?.clientId === of.clientId && record.s3Version === "own" ? entryOf(record) : undefined;
-      return entry?.name === of.name ? entry : undefined;
+      const record = readFileByBlob(catalog, id.blobId);
+      const entry = record?.clientId === file.clientId && record.s3Version === "own" ? entryOf(record) : undefined;
+      return entry?.name === file.name ? entry : undefined;
     }
     case "marker": {
-      const marker = readEvent(catalog, of.clientId, of.name, id) ?? (await impliedMarkerAt(source, of, id));
+      const marker = readEvent(catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
       return marker?.type === "marker" && marker.id === id.id && marker.s3Version === "own" ? marker : undefined;
     }
   }
@@ -89,7 +89,8 @@ export function uniqueIdOf(entry: S3Entry): BlobId {
 
 function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | undefined {
   const current = readFile(view, clientId, name);
-  const record = current !== undefined && current.s3Version !== "own" ? current : readFormerNull(view, clientId, name);
+  const record =
+    current !== undefined && current.s3Version !== "own" ? current : readNoncurrentNull(view, clientId, name);
   if (record !== undefined) return entryOf(record);
   const position = readMarkerPositions(view, clientId, name).null;
   const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
@@ -99,12 +100,12 @@ function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | 
 /** Until its version is migrated, a marker of level 3 has no row; only the reader shows it. */
 async function impliedMarkerAt(
   source: HistorySource,
-  of: NamedFile,
+  file: NamedFile,
   { id, position }: Extract<VersionId, { type: "marker" }>,
 ): Promise<S3Entry | undefined> {
-  const record = readFileOf(source.catalog, id);
+  const record = readFileByBlob(source.catalog, id);
   if (record === undefined || isMigrated(record)) return undefined;
-  for await (const entry of s3EntriesOf(source, of))
+  for await (const entry of s3EntriesOf(source, file))
     if (entry.position <= position && !isCurrent(entry)) return entry.position === position ? entry : undefined;
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { type BlobId, parseBlobId, type Version, version } from "../../base/ids.ts";
-import type { Marker } from "../../catalog/history/entries.ts";
+import type { DeleteMarker } from "../../catalog/history/entries.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 
 /**
@@ -15,13 +15,13 @@ export type VersionId =
   | { readonly type: "null"; readonly seen?: BlobId | "none" }
   | { readonly type: "marker"; readonly id: BlobId; readonly position: Version };
 
-const markerForm = /^(.+)-gone-([0-9a-f]{1,13})$/;
+const markerPattern = /^(.+)-gone-([0-9a-f]{1,13})$/;
 
 /** Undefined: no version ever had such an id. */
 export function parseVersionId(text: string): VersionId | undefined {
   if (text === "null") return { type: "null" };
-  const [, its, position] = markerForm.exec(text) ?? [];
-  const id = parseBlobId(its ?? text);
+  const [, markerId, position] = markerPattern.exec(text) ?? [];
+  const id = parseBlobId(markerId ?? text);
   if (id === undefined || position === undefined) return id && { type: "version", blobId: id };
   return { type: "marker", id, position: version(Number.parseInt(position, 16)) };
 }
@@ -30,6 +30,6 @@ export function versionIdOf(record: Pick<FileRecord, "s3Version" | "blob">): str
   return record.s3Version === "own" ? record.blob.blobId : "null";
 }
 
-export function markerIdOf({ s3Version, id, position }: Marker): string {
+export function markerIdOf({ s3Version, id, position }: DeleteMarker): string {
   return s3Version === "null" ? "null" : `${id}-gone-${position.toString(16)}`;
 }

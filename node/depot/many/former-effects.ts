@@ -1,6 +1,6 @@
-import type { Effect } from "../../catalog/batch-answers.ts";
+import type { BatchEffect } from "../../catalog/batch-answers.ts";
 import type { FileName } from "../../catalog/names.ts";
-import type { Before } from "./many-commands.ts";
+import type { PreviousAttempt } from "./many-commands.ts";
 import type { FileChange } from "./types.ts";
 
 /** The files that the change is of. */
@@ -12,20 +12,20 @@ export function namesOf(change: FileChange): readonly FileName[] {
  * What came of each change when the request was carried out before, by what came of its files. Changes of one file follow each other: of
  * those that were not made, only the ones behind the last that was are still to be decided.
  */
-export function formerEffects(
+export function storedEffects(
   changes: readonly FileChange[],
-  effects: Before["effects"] = new Map(),
-): ReadonlyMap<FileChange, Effect | "refused"> {
-  const known = new Map<FileChange, Effect | "refused">();
-  const left = new Map<FileName, readonly Effect[]>();
+  effects: PreviousAttempt["effects"] = new Map(),
+): ReadonlyMap<FileChange, BatchEffect | "refused"> {
+  const known = new Map<FileChange, BatchEffect | "refused">();
+  const remaining = new Map<FileName, readonly BatchEffect[]>();
   const removed = new Set<FileName>();
   for (const change of changes) {
     const { type, name } = change;
-    const all = left.get(name) ?? effects.get(name) ?? [];
-    const at = all.findIndex((effect) => isOf(change, effect));
+    const all = remaining.get(name) ?? effects.get(name) ?? [];
+    const at = all.findIndex((effect) => matchesEffect(change, effect));
     // Who removes a file twice has nothing more to remove, whoever has made it since.
     const effect = type === "remove" && removed.has(name) ? "done" : all[at];
-    if (at >= 0) left.set(name, all.slice(at + 1));
+    if (at >= 0) remaining.set(name, all.slice(at + 1));
     if (effect !== undefined) known.set(change, effect);
     if (effect === "done") removed.add(name);
     else for (const each of namesOf(change)) removed.delete(each);
@@ -39,7 +39,7 @@ export function formerEffects(
   return known;
 }
 
-function isOf({ type }: FileChange, effect: Effect): boolean {
+function matchesEffect({ type }: FileChange, effect: BatchEffect): boolean {
   if (type === "remove") return effect === "done";
   return (type === "edit") === (effect === "edited") && effect !== "done";
 }

@@ -1,17 +1,17 @@
 import type { LogIndex } from "../../base/ids.ts";
-import { readBatchAnswer } from "../../catalog/batch-answers.ts";
+import { readBatchResponse } from "../../catalog/batch-answers.ts";
 import { readFile } from "../../catalog/tables.ts";
 import type { CatalogView, FileCommand, Outcome } from "../../catalog/types.ts";
 
 /** The outcomes of a batch that was decided at `index`, out of the answers that were kept; undefined for what was refused. */
-export function formerOutcomes(
+export function storedOutcomes(
   catalog: CatalogView,
   index: LogIndex,
   commands: readonly FileCommand[],
 ): readonly (Outcome | undefined)[] {
-  const answers = readBatchAnswer(catalog, index);
+  const responses = readBatchResponse(catalog, index);
   return commands.map((command) => {
-    const effect = answers?.get(command.name);
+    const effect = responses?.get(command.name);
     if (effect === undefined) return undefined;
     if (command.type === "remove" || command.type === "remove-entry") return { type: "done" };
     const name = command.type === "edit" ? (command.newName ?? command.name) : command.name;

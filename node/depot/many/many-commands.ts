@@ -1,57 +1,57 @@
 import { hash } from "node:crypto";
 import type { CommandId, LogIndex } from "../../base/ids.ts";
-import { type Effect, readBatchAnswer } from "../../catalog/batch-answers.ts";
+import { type BatchEffect, readBatchResponse } from "../../catalog/batch-answers.ts";
 import type { FileName } from "../../catalog/names.ts";
 import { indexOfCommand } from "../../catalog/recent-commands.ts";
 import type { CatalogView } from "../../catalog/types.ts";
 import { uuidText } from "../../catalog/uuid-bytes.ts";
-import { type RepeatedRequest, RequestCommands } from "../request-commands.ts";
+import { RequestIdempotency, type RequestIdentity } from "../request-commands.ts";
 
 /** Files beyond these are carried out again when the request is repeated. */
-const mostKnown = 100_000;
+const maxTrackedFiles = 100_000;
 
-/** Identifies a request for many files, as a `RepeatedRequest` does one for a single file. */
-export type CalledOnce = Pick<RepeatedRequest, "grant" | "key" | "attempt">;
+/** Identifies a request for many files, as a `RequestIdentity` does one for a single file. */
+export type BatchRequestIdentity = Pick<RequestIdentity, "grant" | "key" | "attempt">;
 
 /** What a request for many files has done. */
-export interface Before {
+export interface PreviousAttempt {
   readonly since: LogIndex;
   /** By the names in its commands; several for a file that it has changed several times. */
-  readonly effects: ReadonlyMap<FileName, readonly Effect[]>;
+  readonly effects: ReadonlyMap<FileName, readonly BatchEffect[]>;
 }
 
 /**
  * The ids of the batches that a request for many files orders, the same at every node. One follows the other without gaps: so a
  * repeated request finds what came of each file, however it divides them now.
  */
-export class ManyCommands {
-  readonly #request: CalledOnce;
+export class BatchIdempotency {
+  readonly #request: BatchRequestIdentity;
   #count = 0;
-  #known: Before["effects"] | undefined;
+  #effects: PreviousAttempt["effects"] | undefined;
   #since: LogIndex | undefined;
   /** Which of the equal requests with this key it is. */
-  #turn: number | undefined;
+  #occurrence: number | undefined;
   #latest: Promise<unknown> = Promise.resolve();
   /** How often each file has gone by itself. */
-  readonly #alone = new Map<string, number>();
+  readonly #singleCounts = new Map<string, number>();
   /** How many deposits of each known file this attempt has met; `caught up`: those that follow were not made before. */
-  readonly #met = new Map<FileName, number | "caught up">();
+  readonly #depositsSeen = new Map<FileName, number | "caught up">();
 
-  constructor(request: CalledOnce) {
+  constructor(request: BatchRequestIdentity) {
     this.#request = request;
   }
 
   /** The commands of the next change of a file that goes by itself: a second one of the same file has others. */
-  ofFile(file: Pick<RepeatedRequest, "name" | "verb" | "said">): RequestCommands {
-    const which = `${file.verb} ${file.name}`;
-    const before = this.#alone.get(which) ?? 0;
-    if (before > 0 || this.#alone.size < mostKnown) this.#alone.set(which, before + 1);
+  forFile(file: Pick<RequestIdentity, "name" | "operation" | "fingerprint">): RequestIdempotency {
+    const fileKey = `${file.operation} ${file.name}`;
+    const before = this.#singleCounts.get(fileKey) ?? 0;
+    if (before > 0 || this.#singleCounts.size < maxTrackedFiles) this.#singleCounts.set(fileKey, before + 1);
     const key = before === 0 ? this.#request.key : JSON.stringify([this.#request.key, before]);
-    return new RequestCommands({ ...this.#request, ...file, key });
+    return new RequestIdempotency({ ...this.#request, ...file, key });
   }
 
   /** Proposes the next batch once those before it are decided. */
-  async next<T>(propose: (id: CommandId) => Promise<T>): Promise<T> {
+  async proposeNext<T>(propose: (id: CommandId) => Promise<T>): Promise<T> {
     const proposed = this.#latest.then(() => propose(this.#idAt(this.#count++)));
     // After one that failed none is proposed: a gap would end the search of a repeated request.
     this.#latest = proposed;
@@ -61,38 +61,38 @@ export class ManyCommands {
 
   /**
    * What came of the next deposit of the file when the request was carried out before; undefined: it is still to be made. Of several
-   * deposits of one file those are, that follow the last one made, while the file still has its bytes: `isStanding` tells that.
+   * deposits of one file those are, that follow the last one made, while the file still has its bytes: `isCurrent` tells that.
    */
-  formerDeposit(catalog: CatalogView, name: FileName, isStanding: () => boolean): Effect | undefined {
-    const effects = (this.#known ??= this.#findKnown(catalog)).get(name);
-    const met = this.#met.get(name) ?? 0;
-    if (effects === undefined || met === "caught up") return undefined;
-    const isLast = met >= effects.length - 1;
-    this.#met.set(name, isLast && isStanding() ? "caught up" : met + 1);
-    return effects.at(isLast ? -1 : met);
+  storedDeposit(catalog: CatalogView, name: FileName, isCurrent: () => boolean): BatchEffect | undefined {
+    const effects = (this.#effects ??= this.#loadEffects(catalog)).get(name);
+    const seen = this.#depositsSeen.get(name) ?? 0;
+    if (effects === undefined || seen === "caught up") return undefined;
+    const isLast = seen >= effects.length - 1;
+    this.#depositsSeen.set(name, isLast && isCurrent() ? "caught up" : seen + 1);
+    return effects.at(isLast ? -1 : seen);
   }
 
   /** What came of all of them, and the entry with which it began; undefined: it was not carried out before. */
-  before(catalog: CatalogView): Before | undefined {
-    const effects = (this.#known ??= this.#findKnown(catalog));
+  previousAttempt(catalog: CatalogView): PreviousAttempt | undefined {
+    const effects = (this.#effects ??= this.#loadEffects(catalog));
     return this.#since === undefined ? undefined : { since: this.#since, effects };
   }
 
-  #findKnown(catalog: CatalogView): Before["effects"] {
-    const known = new Map<FileName, Effect[]>();
+  #loadEffects(catalog: CatalogView): PreviousAttempt["effects"] {
+    const effects = new Map<FileName, BatchEffect[]>();
     const { attempt } = this.#request;
     if (attempt !== undefined) {
-      for (this.#turn = 0; indexOfCommand(catalog, this.#idAt(0)) !== undefined; ) this.#turn += 1;
-      if (attempt === "later") this.#turn = Math.max(0, this.#turn - 1);
+      for (this.#occurrence = 0; indexOfCommand(catalog, this.#idAt(0)) !== undefined; ) this.#occurrence += 1;
+      if (attempt === "later") this.#occurrence = Math.max(0, this.#occurrence - 1);
     }
     for (; ; this.#count++) {
       const index = indexOfCommand(catalog, this.#idAt(this.#count));
-      if (index === undefined) return known;
+      if (index === undefined) return effects;
       this.#since ??= index;
-      for (const [name, effect] of readBatchAnswer(catalog, index) ?? []) {
-        const before = known.get(name as FileName);
+      for (const [name, effect] of readBatchResponse(catalog, index) ?? []) {
+        const before = effects.get(name as FileName);
         if (before !== undefined) before.push(effect);
-        else if (known.size < mostKnown) known.set(name as FileName, [effect]);
+        else if (effects.size < maxTrackedFiles) effects.set(name as FileName, [effect]);
       }
     }
   }
@@ -100,7 +100,7 @@ export class ManyCommands {
   /** Includes who asks, so that no client can name or guess a command of another. */
   #idAt(at: number): CommandId {
     const { grant, key } = this.#request;
-    const digest = hash("sha256", JSON.stringify([grant.keyId, "many", key, at, this.#turn]), "buffer");
+    const digest = hash("sha256", JSON.stringify([grant.keyId, "many", key, at, this.#occurrence]), "buffer");
     digest[6] = ((digest[6] ?? 0) & 0x0f) | 0x40;
     digest[8] = ((digest[8] ?? 0) & 0x3f) | 0x80;
     return uuidText(digest) as CommandId;

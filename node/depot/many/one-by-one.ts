@@ -1,29 +1,30 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { Preconditions } from "../../catalog/types.ts";
-import type { Asked, Body, DepositAnswer, Depot } from "../types.ts";
-import type { AskedOfMany, ChangeAnswer, FileChange, ManyVerbs, Result, SmallDeposit } from "./types.ts";
+import type { Body, DepositResult, RequestContext, Service } from "../types.ts";
+import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 
-export type SingleVerbs = Pick<Depot, "deposit" | "edit" | "remove">;
+export type FileOperations = Pick<Service, "deposit" | "edit" | "remove">;
 
 /** The verbs for many files by those for one: each change is an entry of the log, and together they share its rounds. */
-export function oneByOne(depot: SingleVerbs): ManyVerbs {
+export function unbatchedOperations(service: FileOperations): BatchOperations {
   return {
-    depositMany: (asked, files) => eachOf(files, (file) => depositOne(depot, askedOf(asked, "deposit", file), file)),
-    changeMany: (asked, changes) =>
-      eachOf(changes, (change) => changeOne(depot, askedOf(asked, change.type, change), change)),
+    depositBatch: (context, files) =>
+      settleEach(files, (file) => depositOne(service, contextForFile(context, "deposit", file), file)),
+    changeBatch: (context, changes) =>
+      settleEach(changes, (change) => changeOne(service, contextForFile(context, change.type, change), change)),
   };
 }
 
 /** All at the same time. Only expected failures are results. */
-export async function eachOf<Item, Answer>(
+export async function settleEach<Item, Value>(
   items: readonly Item[],
-  act: (item: Item) => Promise<Answer>,
-): Promise<readonly Result<Answer>[]> {
+  run: (item: Item) => Promise<Value>,
+): Promise<readonly ItemResult<Value>[]> {
   return await Promise.all(
     items.map(async (item) => {
       try {
-        return { answer: await act(item) };
+        return { value: await run(item) };
       } catch (error) {
         if (!(error instanceof DepositoError) || error.code === "upload-aborted") throw error;
         return { refusal: error };
@@ -33,74 +34,78 @@ export async function eachOf<Item, Answer>(
 }
 
 export async function depositOne(
-  depot: Pick<Depot, "deposit">,
-  asked: Asked,
+  service: Pick<Service, "deposit">,
+  context: RequestContext,
   { bytes, declaredSha256, ...file }: SmallDeposit,
-): Promise<DepositAnswer> {
-  return await depot.deposit({
-    ...asked,
+): Promise<DepositResult> {
+  return await service.deposit({
+    ...context,
     ...file,
     declaredBytes: bytes.length,
     declaredSha256,
-    body: onePiece(bytes),
-    bodyAwaited: false,
-    wantBody: () => undefined,
+    body: bodyOf(bytes),
+    expectsContinue: false,
+    requestBody: () => undefined,
   });
 }
 
-function onePiece(bytes: Uint8Array): Body {
+function bodyOf(bytes: Uint8Array): Body {
   return {
-    takeArrived: () => bytes,
+    takeBuffered: () => bytes,
     async *[Symbol.asyncIterator]() {
       yield bytes;
     },
   };
 }
 
-export async function changeOne(depot: SingleVerbs, asked: Asked, change: FileChange): Promise<ChangeAnswer> {
+export async function changeOne(
+  service: FileOperations,
+  context: RequestContext,
+  change: FileChange,
+): Promise<ChangeResult> {
   switch (change.type) {
     case "deposit":
-      return await depositWithoutBytes(depot, asked, change);
+      return await depositWithoutBytes(service, context, change);
     case "edit":
-      return { type: "edited", record: await depot.edit({ ...asked, ...change }) };
+      return { type: "edited", record: await service.edit({ ...context, ...change }) };
     case "remove": {
-      const terms = { ...asked, ...change.preconditions, needsNoFile: change.needsNoFile };
-      return { type: "removed", ...(await depot.remove(change.name, terms)) };
+      const request = { ...context, ...change.preconditions, needsNoFile: change.needsNoFile };
+      return { type: "removed", ...(await service.remove(change.name, request)) };
     }
   }
 }
 
 /** The body is wanted after all. */
-class BytesNeeded extends Error {}
+class BytesNeededError extends Error {}
 
 async function depositWithoutBytes(
-  depot: SingleVerbs,
-  asked: Asked,
-  { name, terms, preconditions, sha256, sizeBytes }: Extract<FileChange, { type: "deposit" }>,
-): Promise<ChangeAnswer> {
-  const body = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BytesNeeded()) }) };
-  const facts = { name, terms, preconditions, declaredBytes: sizeBytes, declaredSha256: sha256 };
+  service: FileOperations,
+  context: RequestContext,
+  { name, metadata, preconditions, sha256, sizeBytes }: Extract<FileChange, { type: "deposit" }>,
+): Promise<ChangeResult> {
+  const body = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BytesNeededError()) }) };
+  const fields = { name, metadata, preconditions, declaredBytes: sizeBytes, declaredSha256: sha256 };
   try {
-    const request = { ...asked, ...facts, body, bodyAwaited: true, wantBody: () => undefined };
-    return { type: "deposited", ...(await depot.deposit(request)) };
+    const request = { ...context, ...fields, body, expectsContinue: true, requestBody: () => undefined };
+    return { type: "deposited", ...(await service.deposit(request)) };
   } catch (error) {
-    if (error instanceof BytesNeeded) return { type: "bytes-needed" };
+    if (error instanceof BytesNeededError) return { type: "bytes-needed" };
     throw error;
   }
 }
 
-interface FileAsked {
+interface FileIdentity {
   readonly name: FileName;
   readonly preconditions: Preconditions;
   readonly newName?: FileName | undefined;
 }
 
 /** What is asked of one of many. Each has commands of its own, which a repeated request finds again. */
-export function askedOf(
-  { commands: many, ...asked }: AskedOfMany,
-  verb: "deposit" | "edit" | "remove",
-  { name, preconditions, newName }: FileAsked,
-): Asked {
-  const said = JSON.stringify([preconditions, newName]);
-  return { ...asked, commands: many?.ofFile({ name, verb, said }) };
+export function contextForFile(
+  { idempotency: batchIdempotency, ...context }: BatchContext,
+  operation: "deposit" | "edit" | "remove",
+  { name, preconditions, newName }: FileIdentity,
+): RequestContext {
+  const fingerprint = JSON.stringify([preconditions, newName]);
+  return { ...context, idempotency: batchIdempotency?.forFile({ name, operation, fingerprint }) };
 }

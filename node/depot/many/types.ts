@@ -1,27 +1,29 @@
 import type { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
-import type { FileTerms } from "../../catalog/file-terms.ts";
+import type { FileMetadata } from "../../catalog/file-terms.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { FileRecord, Preconditions } from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { DepositRequest, EditRequest } from "../file-requests.ts";
-import type { Asked, DepositAnswer, RemovalTerms, Removed } from "../types.ts";
-import type { ManyCommands } from "./many-commands.ts";
+import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
+import type { BatchIdempotency } from "./many-commands.ts";
 
 /** What came of one file of many: a refused one stops no other. */
-export type Result<Answer> = { readonly answer: Answer } | { readonly refusal: DepositoError };
+export type ItemResult<Value> = { readonly value: Value } | { readonly refusal: DepositoError };
 
 /** Puts the commands of one request's files into one log entry. */
-export type Together = Pick<Replication, "propose" | "proposeAll">;
+export type SharedProposer = Pick<Replication, "propose" | "proposeAll">;
 
 /** What all files of one request have in common. The read barrier was passed before. */
-export interface AskedOfMany extends Pick<Asked, "grant" | "hasLeft" | "whenLeft">, Pick<EditRequest, "onCopy"> {
+export interface BatchContext
+  extends Pick<RequestContext, "grant" | "isAborted" | "onAbort">,
+    Pick<EditRequest, "onCopy"> {
   /** Where the client may repeat the request, which then counts once for each file. */
-  readonly commands?: ManyCommands | undefined;
+  readonly idempotency?: BatchIdempotency | undefined;
 }
 
 /** A small file with its bytes. */
-export interface SmallDeposit extends Pick<DepositRequest, "name" | "terms" | "preconditions"> {
+export interface SmallDeposit extends Pick<DepositRequest, "name" | "metadata" | "preconditions"> {
   readonly bytes: Uint8Array;
   readonly declaredSha256?: Sha256 | undefined;
 }
@@ -34,23 +36,23 @@ export type FileChange =
       readonly name: FileName;
       readonly sha256: Sha256;
       readonly sizeBytes: number;
-      readonly terms: FileTerms;
+      readonly metadata: FileMetadata;
       readonly preconditions: Preconditions;
     }
-  | ({ readonly type: "edit" } & Pick<EditRequest, "name" | "terms" | "newName" | "replacesNone" | "preconditions">)
+  | ({ readonly type: "edit" } & Pick<EditRequest, "name" | "metadata" | "newName" | "noOverwrite" | "preconditions">)
   | ({ readonly type: "remove"; readonly name: FileName; readonly preconditions: Preconditions } & Pick<
-      RemovalTerms,
+      RemoveRequest,
       "needsNoFile"
     >);
 
-export type ChangeAnswer =
-  | ({ readonly type: "deposited" } & DepositAnswer)
+export type ChangeResult =
+  | ({ readonly type: "deposited" } & DepositResult)
   | { readonly type: "bytes-needed" }
   | { readonly type: "edited"; readonly record: FileRecord }
-  | ({ readonly type: "removed" } & Removed);
+  | ({ readonly type: "removed" } & RemoveResult);
 
 /** The verbs for many files of a client at once; one result for each, in their order. */
-export interface ManyVerbs {
-  depositMany(asked: AskedOfMany, files: readonly SmallDeposit[]): Promise<readonly Result<DepositAnswer>[]>;
-  changeMany(asked: AskedOfMany, changes: readonly FileChange[]): Promise<readonly Result<ChangeAnswer>[]>;
+export interface BatchOperations {
+  depositBatch(context: BatchContext, files: readonly SmallDeposit[]): Promise<readonly ItemResult<DepositResult>[]>;
+  changeBatch(context: BatchContext, changes: readonly FileChange[]): Promise<readonly ItemResult<ChangeResult>[]>;
 }

@@ -6,40 +6,40 @@ import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
 import { refuseByVersioning } from "../../catalog/folders/decide-folders.ts";
-import { type BucketChange, bucketOf, patched, publicBlocks } from "../../catalog/folders/folder.ts";
+import { applyPatch, type BucketChange, bucketOf, publicBlocks } from "../../catalog/folders/folder.ts";
 import { readFolder } from "../../catalog/folders/lookup.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import { parseFileName } from "../../catalog/names.ts";
 import { type PublicationChange, readPublications } from "../../catalog/publications.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
 import { lifecycleOf, markerFields } from "../../catalog/released/folders.ts";
-import { type FolderRules, keepsOnlyVersions, markOfRules, type Rules, readRules } from "../../catalog/rules.ts";
+import { type FolderRules, keepsOnlyVersions, type Rules, readRules, rulesDigest } from "../../catalog/rules.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables.ts";
 import type { CommandOf } from "../../catalog/types.ts";
-import { requireWhole } from "../allowed.ts";
-import type { AskedCreation, NewBucket, VersioningChange } from "../folders/buckets.ts";
-import type { BucketDeletion } from "../folders/delete-bucket.ts";
-import { requireSmallRules } from "../folders/limits.ts";
+import { requireFullAccess } from "../allowed.ts";
+import type { CreateBucketContext, NewBucket, VersioningChange } from "../folders/buckets.ts";
+import type { DeleteBucketContext } from "../folders/delete-bucket.ts";
+import { checkRulesSize } from "../folders/limits.ts";
 import type { FolderOptions } from "../folders/options.ts";
 import type { Grant } from "../grant.ts";
-import type { DepotOptions } from "../options.ts";
-import { type AskedSetting, orderOnce, orderSetting } from "../order-once.ts";
+import type { ServiceOptions } from "../options.ts";
+import { proposeOnce, proposeSetting, type SettingContext } from "../order-once.ts";
 
 const unconditional = { ifMatch: undefined, ifNoneMatch: undefined };
 
-export function isReleased({ replication }: Pick<DepotOptions, "replication">): boolean {
-  return !hasStoredModel(readLevel(replication.catalog));
+export function isLegacyLevel({ replication }: Pick<ServiceOptions, "replication">): boolean {
+  return !hasFolderAndVersionRows(readLevel(replication.catalog));
 }
 
 /** Writes if the cluster has level 3. False: it has level 4, or got it during the write, so the caller writes the new way. */
-export async function wroteAtLevel3(options: FolderOptions, write: () => Promise<void>): Promise<boolean> {
-  if (!isReleased(options)) return false;
+export async function tryLegacyWrite(options: FolderOptions, write: () => Promise<void>): Promise<boolean> {
+  if (!isLegacyLevel(options)) return false;
   try {
     await write();
   } catch (error) {
-    if (isReleased(options) || !hasCode(error, "no-quorum")) throw error;
+    if (isLegacyLevel(options) || !hasCode(error, "no-quorum")) throw error;
   }
-  return isReleased(options);
+  return isLegacyLevel(options);
 }
 
 /** The marker file decides between concurrent creations, so it comes first. A retry finishes the other steps. */
@@ -48,17 +48,18 @@ export async function createMarkedBucket(
   grant: Grant,
   bucket: string,
   { settings = {}, hasLocks, listedAs }: NewBucket,
-  asked: AskedCreation,
+  context: CreateBucketContext,
 ): Promise<void> {
   const { replication, clock } = options;
-  if (!(await depositMarker(options, grant, bucket, attributesWith({}, settings), asked))) return;
-  const of = { clientId: grant.clientId, folder: bucket };
-  const order = (command: CommandOf<"set-rules" | "set-publication" | "set-bucket">) =>
-    orderSetting(replication, command, asked.step?.(command.type) ?? { hasLeft: asked.hasLeft }, grant);
-  if (hasLocks !== undefined) await order({ type: "set-rules", ...of, s3Versions: "enabled", hasLocks });
-  if (listedAs !== undefined) await order({ type: "set-publication", ...of, name: listedAs, isListedByAcl: true });
+  if (!(await depositMarker(options, grant, bucket, attributesWith({}, settings), context))) return;
+  const target = { clientId: grant.clientId, folder: bucket };
+  const propose = (command: CommandOf<"set-rules" | "set-publication" | "set-bucket">) =>
+    proposeSetting(replication, command, context.step?.(command.type) ?? { isAborted: context.isAborted }, grant);
+  if (hasLocks !== undefined) await propose({ type: "set-rules", ...target, s3Versions: "enabled", hasLocks });
+  if (listedAs !== undefined)
+    await propose({ type: "set-publication", ...target, name: listedAs, isListedByAcl: true });
   // The marker file may have come too late to be migrated.
-  if (!isReleased(options)) await order({ type: "set-bucket", ...of, change: settings, at: clock.wallMs() });
+  if (!isLegacyLevel(options)) await propose({ type: "set-bucket", ...target, change: settings, at: clock.wallMs() });
 }
 
 export async function setInMarker(
@@ -66,32 +67,32 @@ export async function setInMarker(
   grant: Grant,
   bucket: string,
   change: BucketChange,
-  asked: AskedSetting,
+  context: SettingContext,
 ): Promise<void> {
   const { replication, files, clock } = options;
   const { clientId } = grant;
-  const unnamed = { hasLeft: asked.hasLeft };
-  if (change.blocks !== undefined) await copyBlocks(options, grant, bucket, change.blocks ?? [], unnamed);
+  const withoutId = { isAborted: context.isAborted };
+  if (change.blocks !== undefined) await copyBlocks(options, grant, bucket, change.blocks ?? [], withoutId);
   const name = parseFileName(bucket);
   const attributes = attributesWith(readFile(replication.catalog, clientId, name)?.attributes ?? {}, change);
   try {
     // A file of this name may have bytes, which stay.
-    await files.edit({ grant, name, terms: { attributes }, preconditions: unconditional, ...contextOf(asked) });
+    await files.edit({ grant, name, metadata: { attributes }, preconditions: unconditional, ...contextOf(context) });
   } catch (error) {
     if (!hasCode(error, "file-not-found")) throw error;
-    if (!(await depositMarker(options, grant, bucket, attributes, unnamed)))
-      return await setInMarker(options, grant, bucket, change, unnamed);
+    if (!(await depositMarker(options, grant, bucket, attributes, withoutId)))
+      return await setInMarker(options, grant, bucket, change, withoutId);
   }
   // The edit has used up the request's id, so the caller's command would pass for a repetition.
-  if (!isReleased(options)) {
+  if (!isLegacyLevel(options)) {
     const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;
-    await orderSetting(replication, command, unnamed, grant);
+    await proposeSetting(replication, command, withoutId, grant);
   }
 }
 
 /** Publications keep a copy of their bucket's blocks: otherwise whoever may delete the marker file would lift them. */
 export function withBlocks(options: FolderOptions, grant: Grant, folder: string): PublicationChange {
-  if (!isReleased(options)) return {};
+  if (!isLegacyLevel(options)) return {};
   const { blocks = [] } = readFolder(options.replication.catalog, grant.clientId, bucketOf(folder))?.settings ?? {};
   return blocks.length === 0 ? {} : { blocks };
 }
@@ -101,12 +102,12 @@ async function copyBlocks(
   grant: Grant,
   bucket: string,
   blocks: readonly string[],
-  asked: AskedSetting,
+  context: SettingContext,
 ): Promise<void> {
   const { clientId } = grant;
   const command = { type: "set-publication", clientId, blocks: blocks.length > 0 ? blocks : null } as const;
   for (const { folder } of readPublications(replication.catalog, clientId))
-    if (folder.startsWith(bucket)) await orderSetting(replication, { ...command, folder }, asked, grant);
+    if (folder.startsWith(bucket)) await proposeSetting(replication, { ...command, folder }, context, grant);
 }
 
 /** The log of level 3 does not check that locks have versions. @throws {DepositoError} `precondition-failed` */
@@ -117,13 +118,13 @@ export async function prepareVersioning(
   change: VersioningChange,
 ): Promise<void> {
   const before = readFolder(options.replication.catalog, grant.clientId, bucket)?.rules;
-  const refusal = refuseByVersioning(patched<Rules>(before, change), change);
+  const refusal = refuseByVersioning(applyPatch<Rules>(before, change), change);
   if (refusal?.type === "refused") throw refusalError(refusal);
-  await keepBucket(options, grant, bucket);
+  await ensureBucketMarker(options, grant, bucket);
 }
 
 /** Rules make no bucket at level 3, and one that has some shall outlast its objects. */
-export async function keepBucket(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
+export async function ensureBucketMarker(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
   if (readFile(options.replication.catalog, grant.clientId, parseFileName(bucket)) === undefined)
     await depositMarker(options, grant, bucket, {}, {});
 }
@@ -137,12 +138,14 @@ export function withBucketRules(
 ): CommandOf<"replace-rules"> {
   const before = readRules(catalog, readClient(catalog, clientId));
   // Delete markers are not stored at this level, and go with their versions.
-  const own = rules.map(({ expiresLoneMarkers: _, ...known }) => known).filter((each) => Object.keys(each).length > 1);
-  const all = [...before.filter(({ folder }) => bucketOf(folder) !== bucket), ...own].toSorted((one, other) =>
+  const bucketRules = rules
+    .map(({ expiresLoneMarkers: _, ...known }) => known)
+    .filter((each) => Object.keys(each).length > 1);
+  const all = [...before.filter(({ folder }) => bucketOf(folder) !== bucket), ...bucketRules].toSorted((one, other) =>
     Buffer.compare(Buffer.from(one.folder), Buffer.from(other.folder)),
   );
-  requireSmallRules(all, before, "all folders");
-  return { type: "replace-rules", clientId, seen: markOfRules(before), rules: all };
+  checkRulesSize(all, before, "all folders");
+  return { type: "replace-rules", clientId, seen: rulesDigest(before), rules: all };
 }
 
 /** Of a bucket that was found empty. */
@@ -150,42 +153,42 @@ export async function deleteMarkedBucket(
   options: FolderOptions,
   grant: Grant,
   bucket: string,
-  { whenEmpty, ...asked }: BucketDeletion,
+  { whenEmpty, ...context }: DeleteBucketContext,
 ): Promise<void> {
   const { replication, files } = options;
   const { clientId } = grant;
   const isPublished = readFolder(replication.catalog, clientId, bucket)?.publication !== undefined;
-  if (isPublished) requireWhole(grant, "publish folders");
-  await endRules(options, grant, bucket);
+  if (isPublished) requireFullAccess(grant, "publish folders");
+  await removeBucketRules(options, grant, bucket);
   await whenEmpty?.();
-  const unnamed = { hasLeft: asked.hasLeft };
+  const withoutId = { isAborted: context.isAborted };
   const unpublish = { type: "set-publication", clientId, folder: bucket, name: null } as const;
-  if (isPublished) await orderSetting(replication, unpublish, unnamed, grant);
-  if (!isReleased(options)) return;
+  if (isPublished) await proposeSetting(replication, unpublish, withoutId, grant);
+  if (!isLegacyLevel(options)) return;
   try {
-    await files.remove(parseFileName(bucket), { grant, ...unconditional, ...contextOf(asked) });
+    await files.remove(parseFileName(bucket), { grant, ...unconditional, ...contextOf(context) });
   } catch (error) {
     if (!hasCode(error, "file-not-found")) throw error;
   }
 }
 
 /** What was in the bucket can be restored for as long as others than S3 have set. */
-async function endRules(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
+async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
   const { replication } = options;
   for (;;) {
     const all = readRules(replication.catalog, readClient(replication.catalog, grant.clientId));
     const before = all.filter(({ folder }) => folder.startsWith(bucket));
-    const ofS3 = lifecycleOf(before.find(({ folder }) => folder === bucket)).flatMap(({ asks }) => asks ?? []);
+    const s3Rules = lifecycleOf(before.find(({ folder }) => folder === bucket)).flatMap(({ asks }) => asks ?? []);
     const after = before.flatMap((each) => {
       const { folder, keepFormerMs } = each;
       const isOfS3 =
-        ofS3.some((rule) => rule.folder === folder && rule.keepFormerMs !== undefined) &&
-        ofS3.some((rule) => folder.startsWith(rule.folder) && rule.keepFormerMs === keepFormerMs);
+        s3Rules.some((rule) => rule.folder === folder && rule.keepFormerMs !== undefined) &&
+        s3Rules.some((rule) => folder.startsWith(rule.folder) && rule.keepFormerMs === keepFormerMs);
       return keepFormerMs === undefined || isOfS3 || keepsOnlyVersions(each) ? [] : { folder, keepFormerMs };
     });
     if (isDeepStrictEqual(after, before)) return;
-    requireWhole(grant, "change the rules of folders");
-    const outcome = await orderOnce(replication, withBucketRules(options, grant, bucket, after), {}, grant);
+    requireFullAccess(grant, "change the rules of folders");
+    const outcome = await proposeOnce(replication, withBucketRules(options, grant, bucket, after), {}, grant);
     if (outcome.type !== "refused") return;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
   }
@@ -204,7 +207,7 @@ function attributesWith({ metadata }: FileAttributes, change: BucketChange): Fil
   const isChanged = Object.values(texts).some((text) => text !== undefined);
   return {
     ...(tags !== undefined && { tags: tags ?? {} }),
-    ...(isChanged && { metadata: patched<Record<string, string>>(metadata, texts) ?? {} }),
+    ...(isChanged && { metadata: applyPatch<Record<string, string>>(metadata, texts) ?? {} }),
   };
 }
 
@@ -214,20 +217,20 @@ async function depositMarker(
   grant: Grant,
   bucket: string,
   attributes: FileAttributes,
-  asked: AskedSetting,
+  context: SettingContext,
 ): Promise<boolean> {
   try {
     await files.deposit({
       grant,
       name: parseFileName(bucket),
-      body: nothing(),
+      body: emptyBody(),
       declaredBytes: 0,
       declaredSha256: undefined,
-      terms: { contentType: "application/x-directory", attributes },
+      metadata: { contentType: "application/x-directory", attributes },
       preconditions: { ifMatch: undefined, ifNoneMatch: { type: "any" } },
-      bodyAwaited: false,
-      ...contextOf(asked),
-      wantBody: () => undefined,
+      expectsContinue: false,
+      ...contextOf(context),
+      requestBody: () => undefined,
     });
     return true;
   } catch (error) {
@@ -236,8 +239,8 @@ async function depositMarker(
   }
 }
 
-function contextOf({ hasLeft = () => false, commands }: AskedSetting) {
-  return { hasLeft, commands };
+function contextOf({ isAborted = () => false, idempotency }: SettingContext) {
+  return { isAborted, idempotency };
 }
 
-async function* nothing(): AsyncGenerator<Uint8Array> {}
+async function* emptyBody(): AsyncGenerator<Uint8Array> {}

@@ -1,13 +1,13 @@
 /** How versions are changed while the cluster has level 3, whose log knows no history, and while its rows are migrated. */
 import { countPresent } from "../../catalog/holders.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import type { FileName } from "../../catalog/names.ts";
-import { hasReleasedRows } from "../../catalog/released/folders.ts";
+import { hasLegacyRows } from "../../catalog/released/folders.ts";
 import { readLevel } from "../../catalog/tables.ts";
 import type { CommandOf, FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import { migrateVersions } from "../../upkeep/leader/migration.ts";
 import type { Grant } from "../grant.ts";
-import { type HistoryOptions, sourceOf } from "../history/options.ts";
+import { historySourceOf, type VersionOptions } from "../history/options.ts";
 import { compareEntries } from "../history/reader.ts";
 import { findS3Entry, firstS3Entry, type NamedFile } from "../history/s3-find.ts";
 import type { VersionId } from "../history/version-id.ts";
@@ -15,14 +15,14 @@ import type { VersionId } from "../history/version-id.ts";
 const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /** Migrates the versions of one name now, so that commands can name its delete markers. */
-export async function migrateName({ replication }: HistoryOptions, { clientId, name }: NamedFile): Promise<void> {
+export async function migrateName({ replication }: VersionOptions, { clientId, name }: NamedFile): Promise<void> {
   const { catalog } = replication;
-  if (!hasStoredModel(readLevel(catalog)) || !hasReleasedRows(catalog)) return;
+  if (!hasFolderAndVersionRows(readLevel(catalog)) || !hasLegacyRows(catalog)) return;
   await Array.fromAsync(migrateVersions(replication, clientId, `${name}\0`));
 }
 
 /** The command that makes a noncurrent version the file of its name again. */
-export function comeBack({ clientId, name }: FileRecord, newName: FileName, at: WallMs): CommandOf<"edit"> {
+export function legacyRestoreCommand({ clientId, name }: FileRecord, newName: FileName, at: WallMs): CommandOf<"edit"> {
   return {
     type: "edit",
     clientId,
@@ -37,25 +37,39 @@ export function comeBack({ clientId, name }: FileRecord, newName: FileName, at: 
 }
 
 /** The command that removes the entry with this id; undefined if there is none. */
-export async function releasedRemoval(
-  options: HistoryOptions,
-  { grant: { clientId }, mayShorten }: { readonly grant: Grant; readonly mayShorten?: true | undefined },
+export async function legacyRemovalCommand(
+  options: VersionOptions,
+  {
+    grant: { clientId },
+    mayShorten: bypassesGovernance,
+  }: { readonly grant: Grant; readonly mayShorten?: true | undefined },
   { name, id }: { readonly name: FileName; readonly id: VersionId },
 ): Promise<FileCommand | undefined> {
   const { replication, clock } = options;
-  const [source, of, at, seen] = [sourceOf(options), { clientId, name }, clock.wallMs(), replication.applied];
-  const entry = await findS3Entry(source, of, id);
+  const [source, file, at, seen] = [historySourceOf(options), { clientId, name }, clock.wallMs(), replication.applied];
+  const entry = await findS3Entry(source, file, id);
   if (entry === undefined) return undefined;
-  const latest = await firstS3Entry(source, of);
+  const latest = await firstS3Entry(source, file);
   const isLatest = latest !== undefined && compareEntries(latest, entry) === 0;
-  const next = await firstS3Entry(source, of, entry);
+  const next = await firstS3Entry(source, file, entry);
   if (entry.type === "marker") {
     if (next?.type !== "version") return undefined;
-    const back = comeBack(next.record, name, at);
-    return isLatest ? { ...back, replacesNone: true, seen } : { ...back, newName: undefined, countsAs: "replaced" };
+    const restore = legacyRestoreCommand(next.record, name, at);
+    return isLatest
+      ? { ...restore, noOverwrite: true, seen }
+      : { ...restore, newName: undefined, countsAs: "replaced" };
   }
   const { blobId } = entry.record.blob;
   if (isLatest && next?.type === "version" && countPresent(next.record.holders) > 0)
-    return { ...comeBack(next.record, name, at), replaces: blobId, seen, mayShorten };
-  return { type: "remove", clientId, name: entry.record.name, blobId, isForGood: true, preconditions, mayShorten, at };
+    return { ...legacyRestoreCommand(next.record, name, at), replaces: blobId, seen, bypassesGovernance };
+  return {
+    type: "remove",
+    clientId,
+    name: entry.record.name,
+    blobId,
+    isPermanent: true,
+    preconditions,
+    bypassesGovernance,
+    at,
+  };
 }

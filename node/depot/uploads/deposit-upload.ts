@@ -1,41 +1,41 @@
 import { createHash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../base/ids.ts";
-import { termsOf } from "../../catalog/file-terms.ts";
-import type { SecretMark } from "../../catalog/secret-mark.ts";
+import { pickMetadata } from "../../catalog/file-terms.ts";
+import type { SecretFingerprint } from "../../catalog/secret-mark.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import type { UploadFile } from "../../storage/uploads/upload-file.ts";
 import type { UploadPart } from "../../storage/uploads/upload-holder.ts";
-import type { UploadEnd, UploadFacts } from "../../storage/uploads/upload-record.ts";
+import type { UploadInfo, UploadResult } from "../../storage/uploads/upload-record.ts";
 import type { Grant } from "../grant.ts";
-import type { DepotOptions } from "../options.ts";
-import { onlyOver } from "../repeated-deposit.ts";
-import { RequestCommands } from "../request-commands.ts";
-import type { DepositAnswer, DepositRequest } from "../types.ts";
-import type { Turn } from "./upload-turns.ts";
+import type { ServiceOptions } from "../options.ts";
+import { ifSameBytes } from "../repeated-deposit.ts";
+import { RequestIdempotency } from "../request-commands.ts";
+import type { DepositRequest, DepositResult } from "../types.ts";
+import type { UploadLease } from "./upload-turns.ts";
 
-export interface DepositUploadOptions extends Pick<DepotOptions, "clock" | "chance"> {
-  readonly deposit: (request: DepositRequest) => Promise<DepositAnswer>;
+export interface DepositUploadOptions extends Pick<ServiceOptions, "clock" | "random"> {
+  readonly deposit: (request: DepositRequest) => Promise<DepositResult>;
   /** What the client may do as of now: behind everything that was acknowledged before. */
-  readonly grantOf: (facts: Pick<UploadFacts, "clientId">, provenBy: SecretMark | undefined) => Promise<Grant>;
+  readonly grantOf: (facts: Pick<UploadInfo, "clientId">, provenBy: SecretFingerprint | undefined) => Promise<Grant>;
   /** The file of that name, as far as this node has applied. */
-  readonly standing: (facts: Pick<UploadFacts, "clientId" | "owner" | "name">) => FileRecord | undefined;
+  readonly existingFile: (facts: Pick<UploadInfo, "clientId" | "owner" | "name">) => FileRecord | undefined;
   /** The file that has a blob, whatever its name is by now. */
   readonly fileOf: (blobId: BlobId) => FileRecord | undefined;
   /** Whether a node that is there has its bytes. */
-  readonly isAtHand: (record: FileRecord) => Promise<boolean>;
+  readonly hasReadableReplica: (record: FileRecord) => Promise<boolean>;
 }
 
 /** How many attempts are remembered: only the newest can still be undecided. */
 const maxBlobIds = 16;
 const maxDetailLength = 500;
-const passing: ReadonlySet<string> = new Set([
+const transientCodes: ReadonlySet<string> = new Set([
   "no-quorum",
   "not-enough-nodes",
   "not-enough-space",
   "too-many-requests",
 ]);
-const final: ReadonlySet<string> = new Set([
+const permanentCodes: ReadonlySet<string> = new Set([
   "precondition-failed",
   "digest-mismatch",
   "size-mismatch",
@@ -44,8 +44,8 @@ const final: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the same deposit may succeed later. */
-export function mayPass(end: UploadEnd): boolean {
-  return end.type === "refused" && passing.has(end.code);
+export function isRetryable(end: UploadResult): boolean {
+  return end.type === "refused" && transientCodes.has(end.code);
 }
 
 /**
@@ -55,63 +55,71 @@ export function mayPass(end: UploadEnd): boolean {
  *   and nothing is ordered; `storage-failed`
  */
 export async function depositUpload(
-  { clock, chance, deposit, grantOf, standing, fileOf, isAtHand }: DepositUploadOptions,
+  { clock, random, deposit, grantOf, existingFile, fileOf, hasReadableReplica }: DepositUploadOptions,
   file: UploadFile,
   last: Uint8Array,
   {
     hasNoClient,
     provenBy,
-    ending,
-  }: Pick<Turn, "hasNoClient"> & Pick<UploadPart, "provenBy"> & { readonly ending: AbortSignal },
-): Promise<UploadEnd> {
+    signal,
+  }: Pick<UploadLease, "hasNoClient"> & Pick<UploadPart, "provenBy"> & { readonly signal: AbortSignal },
+): Promise<UploadResult> {
   const { facts, blobIds } = file.record;
   const { key } = facts;
-  const blobId = newBlobId(chance);
+  const blobId = newBlobId(random);
   // Durable before the deposit is ordered, so that the node recognises its own file after a crash.
-  await file.keep({ touchedAt: clock.wallMs(), blobIds: [...blobIds, blobId].slice(-maxBlobIds) });
+  await file.commit({ touchedAt: clock.wallMs(), blobIds: [...blobIds, blobId].slice(-maxBlobIds) });
   /** What an earlier attempt has deposited, whose answer was lost. */
-  const own = () => blobIds.map(fileOf).find((record) => record !== undefined);
+  const findOwnDeposit = () => blobIds.map(fileOf).find((record) => record !== undefined);
   let lost: FileRecord | undefined;
   try {
     // Identical bytes need not be stored again, but only if these bytes really came, and not just their digest.
-    const isThere = facts.sha256 !== undefined && standing(facts)?.blob.sha256 === facts.sha256;
-    const isKnown = isThere && (await digestOf(whole(file, last, ending))) === facts.sha256;
+    const exists = facts.sha256 !== undefined && existingFile(facts)?.blob.sha256 === facts.sha256;
+    const isKnown = exists && (await digestOf(readAll(file, last, signal))) === facts.sha256;
     const grant = await grantOf(facts, provenBy);
-    const former = own();
-    const isOver = former?.ended !== undefined; // it was replaced or removed since
-    if (former !== undefined && (isOver || (await isAtHand(former)))) return depositedBefore(former);
-    lost = former; // the bytes of this upload may be the only ones left
+    const previous = findOwnDeposit();
+    const isNoncurrent = previous?.ended !== undefined; // it was replaced or removed since
+    if (previous !== undefined && (isNoncurrent || (await hasReadableReplica(previous))))
+      return resultOfEarlierAttempt(previous);
+    lost = previous; // the bytes of this upload may be the only ones left
     const { outcome, record } = await deposit({
       name: lost?.name ?? facts.name,
-      terms: termsOf(facts),
+      metadata: pickMetadata(facts),
       grant,
-      preconditions: lost === undefined ? facts.preconditions : onlyOver(lost),
-      restores: lost !== undefined,
+      preconditions: lost === undefined ? facts.preconditions : ifSameBytes(lost),
+      restoresLostBytes: lost !== undefined,
       declaredBytes: facts.sizeBytes,
       declaredSha256: facts.sha256,
       blobId,
-      body: whole(file, last, ending),
+      body: readAll(file, last, signal),
       spool: file.extent,
-      bodyAwaited: isKnown,
-      hasLeft: hasNoClient,
-      commands:
+      expectsContinue: isKnown,
+      isAborted: hasNoClient,
+      idempotency:
         key === undefined
           ? undefined
-          : new RequestCommands({ ...facts, grant, verb: "deposit", key, said: JSON.stringify(facts.preconditions) }),
-      wantBody: () => undefined,
+          : new RequestIdempotency({
+              ...facts,
+              grant,
+              operation: "deposit",
+              key,
+              fingerprint: JSON.stringify(facts.preconditions),
+            }),
+      requestBody: () => undefined,
     });
     return { type: "deposited", outcome, version: record.version, sha256: record.blob.sha256 };
   } catch (error) {
-    if (!(error instanceof DepositoError) || !(passing.has(error.code) || final.has(error.code))) throw error;
-    const made = lost === undefined ? own() : undefined;
-    if (made !== undefined) return depositedBefore(made);
+    if (!(error instanceof DepositoError) || !(transientCodes.has(error.code) || permanentCodes.has(error.code)))
+      throw error;
+    const deposited = lost === undefined ? findOwnDeposit() : undefined;
+    if (deposited !== undefined) return resultOfEarlierAttempt(deposited);
     return { type: "refused", code: error.code, detail: error.message.slice(0, maxDetailLength) };
   }
 }
 
-async function* whole(file: UploadFile, last: Uint8Array, ending: AbortSignal): AsyncGenerator<Uint8Array> {
+async function* readAll(file: UploadFile, last: Uint8Array, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   for await (const chunk of file.read()) {
-    ending.throwIfAborted();
+    signal.throwIfAborted();
     yield chunk;
   }
   yield last;
@@ -124,7 +132,7 @@ async function digestOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 /** The end of an earlier attempt whose answer was lost. */
-function depositedBefore({ version, blob, createdAt, updatedAt }: FileRecord): UploadEnd {
+function resultOfEarlierAttempt({ version, blob, createdAt, updatedAt }: FileRecord): UploadResult {
   const outcome = createdAt === updatedAt ? "created" : "replaced";
   return { type: "deposited", outcome, version, sha256: blob.sha256 };
 }

@@ -2,15 +2,15 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ClientId, UploadId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/names.ts";
 import type { UploadKey } from "../../storage/uploads/upload-holder.ts";
-import { ownerOf, type UploadFacts, type UploadRecord } from "../../storage/uploads/upload-record.ts";
+import { ownerOf, type UploadInfo, type UploadRecord } from "../../storage/uploads/upload-record.ts";
 
-interface Known extends UploadKey {
+interface IndexEntry extends UploadKey {
   readonly owner: ClientId;
   /** The time of its last bytes, on the monotonic clock. */
   readonly touchedMs: number;
   /** For how long it had been idle when its record was written. */
-  readonly notedMs: number;
-  readonly hasEnded: boolean;
+  readonly recordedIdleMs: number;
+  readonly isFinished: boolean;
   readonly keptBytes: number;
   readonly name: FileName;
   readonly sizeBytes: number;
@@ -20,17 +20,17 @@ interface Known extends UploadKey {
 const maxPerKey = 1000;
 
 /** The uploads on this node's disk, and since when each is idle. The bytes of all keys of a client count together. */
-export class KnownUploads {
-  readonly #all = new Map<UploadId, Known>();
+export class UploadIndex {
+  readonly #all = new Map<UploadId, IndexEntry>();
   readonly #byOwner = new Map<ClientId, Set<UploadId>>();
 
   /** Notes an upload by its record. */
-  note(uploadId: UploadId, { facts, idleMs = 0, end, keptBytes }: UploadRecord, nowMs: number): void {
+  set(uploadId: UploadId, { facts, idleMs = 0, end, keptBytes }: UploadRecord, nowMs: number): void {
     const { clientId, name, sizeBytes } = facts;
     const owner = ownerOf(facts);
-    const own = this.#byOwner.get(owner) ?? new Set();
-    this.#byOwner.set(owner, own.add(uploadId));
-    const times = { touchedMs: nowMs - idleMs, notedMs: idleMs, hasEnded: end !== undefined };
+    const owned = this.#byOwner.get(owner) ?? new Set();
+    this.#byOwner.set(owner, owned.add(uploadId));
+    const times = { touchedMs: nowMs - idleMs, recordedIdleMs: idleMs, isFinished: end !== undefined };
     this.#all.set(uploadId, { clientId, uploadId, owner, ...times, keptBytes, name, sizeBytes });
   }
 
@@ -38,37 +38,37 @@ export class KnownUploads {
     return this.#find(key) !== undefined;
   }
 
-  forget(key: UploadKey): void {
-    const known = this.#find(key);
-    if (known === undefined) return;
-    this.#all.delete(known.uploadId);
-    const own = this.#byOwner.get(known.owner);
-    own?.delete(known.uploadId);
-    if (own?.size === 0) this.#byOwner.delete(known.owner);
+  remove(key: UploadKey): void {
+    const entry = this.#find(key);
+    if (entry === undefined) return;
+    this.#all.delete(entry.uploadId);
+    const owned = this.#byOwner.get(entry.owner);
+    owned?.delete(entry.uploadId);
+    if (owned?.size === 0) this.#byOwner.delete(entry.owner);
   }
 
   /** The number of unfinished uploads, and their bytes here. */
   get unfinished(): { readonly uploads: number; readonly bytes: number } {
-    const open = [...this.#all.values()].filter(({ hasEnded }) => !hasEnded);
+    const open = [...this.#all.values()].filter(({ isFinished }) => !isFinished);
     return { uploads: open.length, bytes: open.reduce((sum, { keptBytes }) => sum + keptBytes, 0) };
   }
 
   /** What other uploads of the same client take here; those that are growing count as whole. */
-  bytesBeside(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>): number {
-    const others = this.#of(owner).filter((known) => known.uploadId !== uploadId);
-    return others.reduce((sum, known) => sum + (growing.has(known.uploadId) ? known.sizeBytes : known.keptBytes), 0);
+  otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>): number {
+    const others = this.#ofOwner(owner).filter((entry) => entry.uploadId !== uploadId);
+    return others.reduce((sum, entry) => sum + (growing.has(entry.uploadId) ? entry.sizeBytes : entry.keptBytes), 0);
   }
 
   /** The unfinished uploads of one file, by the same key. */
-  ofFile(facts: Pick<UploadFacts, "clientId" | "owner" | "name">): readonly UploadKey[] {
-    const isMeant = ({ clientId, name, hasEnded }: Known) =>
-      clientId === facts.clientId && name === facts.name && !hasEnded;
-    return this.#of(ownerOf(facts)).filter(isMeant).map(keyOf);
+  ofFile(facts: Pick<UploadInfo, "clientId" | "owner" | "name">): readonly UploadKey[] {
+    const matches = ({ clientId, name, isFinished }: IndexEntry) =>
+      clientId === facts.clientId && name === facts.name && !isFinished;
+    return this.#ofOwner(ownerOf(facts)).filter(matches).map(keyOf);
   }
 
   /** Those that other keys of the same client have begun. */
-  ofOtherKeys(facts: Pick<UploadFacts, "clientId" | "owner">): readonly UploadKey[] {
-    return this.#of(ownerOf(facts))
+  ofOtherKeys(facts: Pick<UploadInfo, "clientId" | "owner">): readonly UploadKey[] {
+    return this.#ofOwner(ownerOf(facts))
       .filter(({ clientId }) => clientId !== facts.clientId)
       .map(keyOf);
   }
@@ -85,10 +85,12 @@ export class KnownUploads {
    * The uploads by a key that must go before it begins another: the one that ended first, if there are too many.
    * @throws {DepositoError} `too-many-requests` when none has ended.
    */
-  inTheWay(facts: Pick<UploadFacts, "clientId" | "owner">): readonly UploadKey[] {
-    const own = this.#of(ownerOf(facts)).filter(({ clientId }) => clientId === facts.clientId);
-    if (own.length < maxPerKey) return [];
-    const [oldest] = own.filter(({ hasEnded }) => hasEnded).toSorted((one, other) => one.touchedMs - other.touchedMs);
+  toEvict(facts: Pick<UploadInfo, "clientId" | "owner">): readonly UploadKey[] {
+    const owned = this.#ofOwner(ownerOf(facts)).filter(({ clientId }) => clientId === facts.clientId);
+    if (owned.length < maxPerKey) return [];
+    const [oldest] = owned
+      .filter(({ isFinished }) => isFinished)
+      .toSorted((one, other) => one.touchedMs - other.touchedMs);
     if (oldest !== undefined) return [keyOf(oldest)];
     throw new DepositoError("too-many-requests", `${maxPerKey} uploads are begun already: finish or delete some`);
   }
@@ -100,21 +102,21 @@ export class KnownUploads {
 
   /** Those that have been idle since then; checked one by one, because others may be forgotten meanwhile. */
   *idleSince(atMs: number): Generator<UploadKey, void, void> {
-    for (const known of this.#all.values()) if (known.touchedMs <= atMs) yield keyOf(known);
+    for (const entry of this.#all.values()) if (entry.touchedMs <= atMs) yield keyOf(entry);
   }
 
   /** Unfinished ones whose idle time is longer than their record says, by `byMs` or more. */
-  *idleUnnoted(nowMs: number, byMs: number): Generator<UploadKey, void, void> {
-    for (const known of this.#all.values())
-      if (!known.hasEnded && nowMs - known.touchedMs - known.notedMs >= byMs) yield keyOf(known);
+  *withUnrecordedIdle(nowMs: number, byMs: number): Generator<UploadKey, void, void> {
+    for (const entry of this.#all.values())
+      if (!entry.isFinished && nowMs - entry.touchedMs - entry.recordedIdleMs >= byMs) yield keyOf(entry);
   }
 
-  #find({ clientId, uploadId }: UploadKey): Known | undefined {
-    const known = this.#all.get(uploadId);
-    return known?.clientId === clientId ? known : undefined;
+  #find({ clientId, uploadId }: UploadKey): IndexEntry | undefined {
+    const entry = this.#all.get(uploadId);
+    return entry?.clientId === clientId ? entry : undefined;
   }
 
-  #of(owner: ClientId): readonly Known[] {
+  #ofOwner(owner: ClientId): readonly IndexEntry[] {
     return [...(this.#byOwner.get(owner) ?? [])].flatMap((uploadId) => this.#all.get(uploadId) ?? []);
   }
 }

@@ -1,21 +1,21 @@
 import { createHash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { passed } from "../../base/passing-bytes.ts";
+import { freeTransient } from "../../base/passing-bytes.ts";
 import type { UploadFile } from "../../storage/uploads/upload-file.ts";
 import type { UploadPart } from "../../storage/uploads/upload-holder.ts";
 import type { UploadRecord } from "../../storage/uploads/upload-record.ts";
 import type { Reservation } from "../../upkeep/disk/space-budget.ts";
 
 /** The fields of a record that note the last activity. */
-export type Touched = Pick<UploadRecord, "touchedAt" | "idleMs">;
+export type Activity = Pick<UploadRecord, "touchedAt" | "idleMs">;
 
 export interface ReceiveOptions {
   readonly file: UploadFile;
   readonly part: UploadPart;
-  readonly room: Reservation;
+  readonly reservation: Reservation;
   readonly stop: AbortSignal;
   /** The activity to note when a part has ended. */
-  readonly touched: () => Touched;
+  readonly activity: () => Activity;
 }
 
 /**
@@ -26,50 +26,50 @@ export interface ReceiveOptions {
 export async function receivePart({
   file,
   part,
-  room,
+  reservation,
   stop,
-  touched,
+  activity,
 }: ReceiveOptions): Promise<Uint8Array | undefined> {
   const { checksum } = part;
   const digest = checksum && createHash(checksum.algorithm);
   const { sizeBytes } = file.record.facts;
-  let leftBytes = sizeBytes - part.offset;
+  let remainingBytes = sizeBytes - part.offset;
   let last: Uint8Array | undefined;
   try {
-    for await (const chunk of until(part.bytes, stop)) {
+    for await (const chunk of untilAborted(part.bytes, stop)) {
       digest?.update(chunk);
-      leftBytes -= chunk.length;
-      if (leftBytes < 0)
+      remainingBytes -= chunk.length;
+      if (remainingBytes < 0)
         throw new DepositoError("size-mismatch", `the upload was to have ${sizeBytes} bytes; more came`);
-      const written = leftBytes === 0 && chunk.length > 0 ? chunk.subarray(0, -1) : chunk;
+      const written = remainingBytes === 0 && chunk.length > 0 ? chunk.subarray(0, -1) : chunk;
       if (written.length < chunk.length) last = Uint8Array.of(...chunk.subarray(-1));
-      room.take(written.length);
+      reservation.take(written.length);
       await file.write(written);
-      passed([chunk]);
-      if (checksum === undefined) await file.noteNowAndThen();
+      freeTransient([chunk]);
+      if (checksum === undefined) await file.checkpointIfDue();
     }
     if (stop.aborted && checksum !== undefined) {
-      await file.forget();
+      await file.rollBack();
       last = undefined; // it may have come, and what stood before it is forgotten
-    } else refuseWrong(checksum, digest?.digest("base64"));
+    } else verifyChecksum(checksum, digest?.digest("base64"));
   } catch (error) {
     if (hasCode(error, "storage-failed")) throw error;
-    if (checksum !== undefined || hasCode(error, "size-mismatch")) await file.forget();
-    await file.keep(touched());
+    if (checksum !== undefined || hasCode(error, "size-mismatch")) await file.rollBack();
+    await file.commit(activity());
     throw error;
   }
-  await file.keep(touched());
+  await file.commit(activity());
   return last;
 }
 
-function refuseWrong(checksum: UploadPart["checksum"], digest: string | undefined): void {
+function verifyChecksum(checksum: UploadPart["checksum"], digest: string | undefined): void {
   if (checksum === undefined || checksum.digest === digest) return;
   const { algorithm, digest: stated } = checksum;
   throw new DepositoError("checksum-mismatch", `the part has ${algorithm} ${digest}, not ${stated}: send it again`);
 }
 
 /** The chunks until their end or an abort of `stop`, which does not wait for the next one. */
-async function* until(chunks: AsyncIterable<Uint8Array>, stop: AbortSignal): AsyncGenerator<Uint8Array> {
+async function* untilAborted(chunks: AsyncIterable<Uint8Array>, stop: AbortSignal): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   let wake = (): void => undefined;
   stop.addEventListener("abort", () => wake(), { once: true });

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import { maxTagLength } from "../../catalog/limits.ts";
 import type { Match, Preconditions } from "../../catalog/types.ts";
-import { withoutType } from "../shown-file.ts";
+import { stripContentType } from "../shown-file.ts";
 
 /** Of a whole condition. A header field cannot be longer, but JSON, XML and archives bring conditions too. */
 export const maxConditionLength = maxTagLength;
@@ -14,7 +14,7 @@ const listItem = /[ \t]*(?:(?:W\/)?("[\x21\x23-\x7e\x80-\xff]*")[ \t]*)?(?:,|$)/
  * What Apache's modules put behind a tag when they compress. nginx makes the tag weak instead. No tag that is made here is weak, and each names
  * its bytes exactly: so either still does, in `If-Match` too, which would never hold again if it were compared strictly (RFC 9110 §13.1.1).
  */
-const addedCoding = /-(?:gzip|br|zstd)"$/;
+const encodingSuffix = /-(?:gzip|br|zstd)"$/;
 
 /**
  * The preconditions of a request that may change something; tags keep their quotes.
@@ -22,7 +22,7 @@ const addedCoding = /-(?:gzip|br|zstd)"$/;
  */
 export function parsePreconditions(headers: IncomingHttpHeaders): Preconditions {
   const [ifMatch, ifNoneMatch] = [parseIfMatch(headers["if-match"]), parseIfNoneMatch(headers["if-none-match"])];
-  return { ifMatch: ofBytes(ifMatch), ifNoneMatch: ofBytes(ifNoneMatch) };
+  return { ifMatch: stripContentTypes(ifMatch), ifNoneMatch: stripContentTypes(ifNoneMatch) };
 }
 
 /** @throws {DepositoError} `invalid-header` */
@@ -36,8 +36,8 @@ export function parseIfNoneMatch(value: string | undefined): Match | undefined {
 }
 
 /** Accepts also the tags of files as browsers are shown them. */
-function ofBytes(match: Match | undefined): Match | undefined {
-  return match?.type === "tags" ? { type: "tags", tags: match.tags.map(withoutType) } : match;
+function stripContentTypes(match: Match | undefined): Match | undefined {
+  return match?.type === "tags" ? { type: "tags", tags: match.tags.map(stripContentType) } : match;
 }
 
 /** Whether a tag that exists is named by `match`. */
@@ -56,7 +56,7 @@ function parseMatch(field: string, value: string | undefined): Match | undefined
   }
   return {
     type: "tags",
-    tags: tags.flatMap((tag) => (addedCoding.test(tag) ? [tag, tag.replace(addedCoding, '"')] : tag)),
+    tags: tags.flatMap((tag) => (encodingSuffix.test(tag) ? [tag, tag.replace(encodingSuffix, '"')] : tag)),
   };
 }
 

@@ -5,7 +5,7 @@ const time = "(?<hours>\\d\\d):(?<minutes>\\d\\d):(?<seconds>\\d\\d)";
 /** Only GMT is in the standard. Programs write the others, too: libs3, `date -R`. */
 const zone = "(?:GMT|UTC|(?<sign>[+-])(?<zoneHours>\\d\\d)(?<zoneMinutes>[0-5]\\d))";
 /** The present form, and two obsolete ones that must be understood too. */
-const forms = [
+const formats = [
   new RegExp(`^${day}, (?<date>\\d\\d) ${month} (?<year>\\d{4}) ${time} ${zone}$`),
   new RegExp(`^(?:Mon|Tues|Wednes|Thurs|Fri|Satur|Sun)day, (?<date>\\d\\d)-${month}-(?<year>\\d\\d) ${time} ${zone}$`),
   new RegExp(`^${day} ${month} (?<date>[ \\d]\\d) ${time} (?<year>\\d{4})$`),
@@ -15,17 +15,17 @@ const maxYearsAhead = 50;
 /** Milliseconds since 1970 of an HTTP date (RFC 9110 §5.6.7); undefined for anything else. */
 export function parseHttpDate(value: string | undefined, nowMs: number): number | undefined {
   if (value === undefined) return undefined;
-  for (const form of forms) {
-    const parts = form.exec(value)?.groups;
+  for (const format of formats) {
+    const parts = format.exec(value)?.groups;
     if (parts === undefined) continue;
     const number = (name: string) => Number(parts[name]);
-    const monthAt = months.indexOf(parts["month"] ?? "");
+    const monthIndex = months.indexOf(parts["month"] ?? "");
     const msIn = (year: number) =>
-      Date.UTC(year, monthAt, number("date"), number("hours"), number("minutes"), number("seconds"));
-    if (new Date(msIn(2000)).getUTCMonth() !== monthAt) return undefined;
-    const aheadMs = parts["sign"] === undefined ? 0 : (number("zoneHours") * 60 + number("zoneMinutes")) * 60_000;
+      Date.UTC(year, monthIndex, number("date"), number("hours"), number("minutes"), number("seconds"));
+    if (new Date(msIn(2000)).getUTCMonth() !== monthIndex) return undefined;
+    const zoneOffsetMs = parts["sign"] === undefined ? 0 : (number("zoneHours") * 60 + number("zoneMinutes")) * 60_000;
     const year = parts["year"]?.length === 2 ? fullYear(number("year"), msIn, nowMs) : number("year");
-    return msIn(year) - (parts["sign"] === "-" ? -aheadMs : aheadMs);
+    return msIn(year) - (parts["sign"] === "-" ? -zoneOffsetMs : zoneOffsetMs);
   }
   return undefined;
 }

@@ -4,15 +4,15 @@ import { DepositoError } from "../../base/errors.ts";
 const maxLength = 255;
 
 /** The field's description in the OpenAPI document. */
-export const keyDescription =
+export const idempotencyKeyDescription =
   "1 to 255 visible ASCII characters, in quotes or not, as a UUID; new for each request and the same when it is sent again, to any node: then it counts once, whatever came in between";
 
 /** The same for requests that are answered with credentials. */
-export const randomKey =
+export const randomKeyDescription =
   "A random UUID (version 4), to be kept like a secret: sent again with the same one, to any node, the request is answered with the same secret. Other keys have no effect here";
 
 /** The key of a request. @throws {DepositoError} `invalid-header` */
-export function keyOf({ headers }: Pick<IncomingMessage, "headers">): string | undefined {
+export function idempotencyKeyOf({ headers }: Pick<IncomingMessage, "headers">): string | undefined {
   return parseIdempotencyKey(headers["idempotency-key"]);
 }
 

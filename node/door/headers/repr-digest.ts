@@ -9,7 +9,7 @@ type DigestField = "Repr-Digest" | "Content-Digest" | "Digest";
 const member = /(?:^|,)[ \t]*([a-z\d*_.-]+)[ \t]*=[ \t]*:([^:]*):/g;
 
 /** What a request says of its body. */
-export interface StatedDigest {
+export interface DeclaredDigest {
   readonly field: DigestField | "Content-MD5";
   readonly algorithm: string;
   readonly value: Buffer;
@@ -29,7 +29,7 @@ const hashes: ReadonlyMap<string, string> = new Map([
  */
 export function parseReprDigest(value: string | undefined, field: DigestField = "Repr-Digest"): Sha256 | undefined {
   if (value === undefined) return undefined;
-  const digest = digestsIn(value, field).find(({ algorithm }) => algorithm === "sha-256")?.value;
+  const digest = parseDigests(value, field).find(({ algorithm }) => algorithm === "sha-256")?.value;
   return digest && parseSha256(digest.toString("hex"));
 }
 
@@ -37,13 +37,13 @@ export function parseReprDigest(value: string | undefined, field: DigestField = 
  * All digests that a request states of its body, to be checked. @throws {DepositoError} `invalid-header`: malformed, or one that
  * nothing here would check
  */
-export function statedDigests(headers: IncomingHttpHeaders): readonly StatedDigest[] {
-  const { "content-md5": md5, "content-digest": ofBody, "repr-digest": ofFile, digest } = headers;
-  if (md5 === undefined && ofBody === undefined && ofFile === undefined && digest === undefined) return [];
+export function declaredDigests(headers: IncomingHttpHeaders): readonly DeclaredDigest[] {
+  const { "content-md5": md5, "content-digest": contentDigest, "repr-digest": reprDigest, digest } = headers;
+  if (md5 === undefined && contentDigest === undefined && reprDigest === undefined && digest === undefined) return [];
   const digests = [
-    ...digestsIn(ofBody, "Content-Digest"),
-    ...digestsIn(ofFile, "Repr-Digest"),
-    ...digestsIn(digest && modernised(String(digest)), "Digest"),
+    ...parseDigests(contentDigest, "Content-Digest"),
+    ...parseDigests(reprDigest, "Repr-Digest"),
+    ...parseDigests(digest && normalizeLegacyDigest(String(digest)), "Digest"),
   ];
   if (md5 === undefined) return digests;
   const value = Buffer.from(String(md5), "base64");
@@ -53,21 +53,21 @@ export function statedDigests(headers: IncomingHttpHeaders): readonly StatedDige
 }
 
 /** The same bytes, the last of them only once all digests were found right. @throws {DepositoError} `digest-mismatch` */
-export async function* withDigests(
+export async function* verifyDigests(
   bytes: AsyncIterable<Uint8Array>,
-  digests: readonly StatedDigest[],
+  digests: readonly DeclaredDigest[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const running = digests.map((stated) => ({ ...stated, hash: createHash(hashes.get(stated.algorithm) ?? "") }));
-  let held: Uint8Array | undefined;
-  for await (const piece of bytes) {
-    for (const { hash } of running) hash.update(piece);
-    if (held !== undefined) yield held;
-    held = piece;
+  const running = digests.map((declared) => ({ ...declared, hash: createHash(hashes.get(declared.algorithm) ?? "") }));
+  let heldBack: Uint8Array | undefined;
+  for await (const chunk of bytes) {
+    for (const { hash } of running) hash.update(chunk);
+    if (heldBack !== undefined) yield heldBack;
+    heldBack = chunk;
   }
   for (const { field, algorithm, value, hash } of running)
     if (!hash.digest().equals(value))
       throw new DepositoError("digest-mismatch", `${field}: the body does not have this ${algorithm}`);
-  if (held !== undefined) yield held;
+  if (heldBack !== undefined) yield heldBack;
 }
 
 /** The field for bytes with this digest. */
@@ -75,15 +75,15 @@ export function formatReprDigest(sha256: Sha256): string {
   return `sha-256=:${Buffer.from(sha256, "hex").toString("base64")}:`;
 }
 
-function digestsIn(given: string | readonly string[] | undefined, field: DigestField): readonly StatedDigest[] {
+function parseDigests(given: string | readonly string[] | undefined, field: DigestField): readonly DeclaredDigest[] {
   if (given === undefined) return [];
   const text = String(given);
-  const stated = [...dictionary(text, field)];
-  const checked = stated.filter(([algorithm]) => hashes.has(algorithm));
+  const declared = [...parseDigestDictionary(text, field)];
+  const supported = declared.filter(([algorithm]) => hashes.has(algorithm));
   // A client that states several leaves the choice to the server.
-  if (checked.length === 0)
+  if (supported.length === 0)
     throw new DepositoError("invalid-header", `${field} must state a digest that is checked here, such as sha-256`);
-  return checked.map(([algorithm, [digest]]) => {
+  return supported.map(([algorithm, [digest]]) => {
     // A structured dictionary lets the last of equal keys win; here that would hide a contradiction.
     const same = Array.from(text.matchAll(member)).filter(([, name]) => name === algorithm);
     if (new Set(same.map(([, , value]) => value)).size > 1)
@@ -100,13 +100,13 @@ function digestsIn(given: string | readonly string[] | undefined, field: DigestF
 }
 
 /** The older field has the same without colons, and in capitals (RFC 3230): `SHA-256=<base64>`. */
-function modernised(field: string): string {
+function normalizeLegacyDigest(field: string): string {
   return field.replace(/([^=,\s]+)=([^,\s]*)/g, (_, algorithm: string, value: string) => {
     return `${algorithm.toLowerCase()}=:${value}:`;
   });
 }
 
-function dictionary(value: string, field: DigestField): ReturnType<typeof parseDictionary> {
+function parseDigestDictionary(value: string, field: DigestField): ReturnType<typeof parseDictionary> {
   try {
     return parseDictionary(value);
   } catch (cause) {

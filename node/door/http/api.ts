@@ -2,9 +2,9 @@ import type { Server } from "node:http";
 import type { Express } from "express";
 import { DepositoError } from "../../base/errors.ts";
 import { ClientAccess } from "../client-access.ts";
-import { type ApiOptions, newDoorShares } from "../context.ts";
+import { type ApiOptions, createAdmissionControl } from "../context.ts";
 import { HttpMetrics } from "../http-metrics.ts";
-import { createDoorServer } from "../server.ts";
+import { createApiServer } from "../server.ts";
 import { Authenticator } from "./authenticator.ts";
 import { EventStreams } from "./event-streams.ts";
 import { httpProtocol } from "./http-protocol.ts";
@@ -19,7 +19,7 @@ export interface Api {
   readonly routes: readonly Route[];
   readonly server: Server;
   /** Ends the event streams, which otherwise keep the server from closing. */
-  readonly endStreams: () => void;
+  readonly closeStreams: () => void;
 }
 
 /**
@@ -33,21 +33,21 @@ export interface Api {
  * The server does not listen yet. Close it with `server.close()`.
  */
 export function createApi(options: ApiOptions & PageOptions): Api {
-  const metrics = options.requests ?? new HttpMetrics(options.metrics);
+  const metrics = options.httpMetrics ?? new HttpMetrics(options.metrics);
   const problems = new ProblemHandler(options);
-  const shares = options.shares ?? newDoorShares(options);
+  const admission = options.admission ?? createAdmissionControl(options);
   const streams = new EventStreams(options.limits.eventStreams);
   const authenticator = new Authenticator(options);
-  const routes = apiRoutes(options, metrics, { streams, long: shares.long, authenticator });
+  const routes = apiRoutes(options, metrics, { streams, largeRequests: admission.largeRequests, authenticator });
   const app = mountRoutes(routes, {
     clock: options.clock,
     authenticator,
-    access: new ClientAccess({ ...options, shares }),
+    access: new ClientAccess({ ...options, admission }),
     problems,
-    pace: shares.transfers,
+    throttle: admission.transfers,
   });
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute });
-  const server = createDoorServer({ ...options, app, protocol, shares, requests: metrics });
-  return { app, routes, server, endStreams: () => streams.end() };
+  const server = createApiServer({ ...options, app, protocol, admission, httpMetrics: metrics });
+  return { app, routes, server, closeStreams: () => streams.closeAll() };
 }

@@ -4,12 +4,12 @@ import type { Request, Response } from "express";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Grant } from "../../depot/grant.ts";
-import { replacedWith } from "../../depot/repeated-credentials.ts";
-import type { AheadGrant, Credentials, Depot } from "../../depot/types.ts";
+import { deriveRotatedCredentials } from "../../depot/repeated-credentials.ts";
+import type { Credentials, OptimisticGrant, Service } from "../../depot/types.ts";
 import { AttemptLimit } from "../attempt-limit.ts";
 import type { ApiOptions } from "../context.ts";
-import { keyOf } from "../headers/idempotency-key.ts";
-import { isRepeated } from "../request.ts";
+import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
+import { hasDuplicateHeader } from "../request.ts";
 import type { AuthRule } from "./route.ts";
 
 /** The sender of a request, as far as the route's rule requires it. */
@@ -36,23 +36,23 @@ const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
  * towards the limit of an address: a right one is always accepted.
  */
 export class Authenticator {
-  readonly #depot: Pick<Depot, "authenticate" | "authenticateAhead">;
+  readonly #depot: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
   readonly #failures: AttemptLimit;
   /** The last credentials of each connection, since most send the same ones with every request. */
-  readonly #last = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
+  readonly #lastByConnection = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
 
   constructor({
-    depot,
+    service,
     config: { adminToken, otherAdminToken = adminToken },
     limits: { failedAuthenticationsPerMinute: perMinute },
     clock,
   }: Pick<ApiOptions, "config" | "limits" | "clock"> & {
-    readonly depot: Pick<Depot, "authenticate" | "authenticateAhead">;
+    readonly service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   }) {
-    this.#depot = depot;
+    this.#depot = service;
     this.#adminTokenHashes = [adminToken, otherAdminToken].map(sha256);
-    this.#failures = new AttemptLimit({ what: "failed authentications", perMinute, clock });
+    this.#failures = new AttemptLimit({ description: "failed authentications", perMinute, clock });
   }
 
   /**
@@ -61,7 +61,7 @@ export class Authenticator {
    * @throws {DepositoError} `unauthenticated`, with `WWW-Authenticate`; `forbidden`: valid credentials of the wrong kind;
    * `too-many-requests`: wrong ones again, from an address that sent too many; `no-quorum`.
    */
-  async identify(request: Request, response: Response, rule: AuthRule, replacesSecret = false): Promise<Caller> {
+  async authenticate(request: Request, response: Response, rule: AuthRule, replacesSecret = false): Promise<Caller> {
     if (rule === "none") return { type: "anyone" };
     try {
       const authorization = this.#authorizationOf(request);
@@ -69,51 +69,57 @@ export class Authenticator {
       if (isOperator) this.#verifyOperator(authorization.token);
       const caller: Caller = isOperator
         ? { type: "operator" }
-        : { type: "client", grant: await this.#clientOf(authorization, replacesSecret ? keyOf(request) : undefined) };
-      if (rule !== "either" && caller.type !== rule) throw wrongKind(rule, caller);
+        : {
+            type: "client",
+            grant: await this.#authenticateClient(
+              authorization,
+              replacesSecret ? idempotencyKeyOf(request) : undefined,
+            ),
+          };
+      if (rule !== "either" && caller.type !== rule) throw wrongCallerType(rule, caller);
       return caller;
     } catch (error) {
-      throw await this.#noted(error, request, response, rule);
+      throw await this.#handleFailure(error, request, response, rule);
     }
   }
 
   /** For routes that begin before the credentials are confirmed. @throws {DepositoError} the same, also from `confirm`. */
-  async identifyAhead(request: Request, response: Response): Promise<AheadGrant> {
+  async authenticateAhead(request: Request, response: Response): Promise<OptimisticGrant> {
     try {
       const authorization = this.#authorizationOf(request);
       if (authorization.type === "bearer") {
         this.#verifyOperator(authorization.token);
-        throw wrongKind("client", { type: "operator" });
+        throw wrongCallerType("client", { type: "operator" });
       }
-      const { grant, confirm } = await this.#depot.authenticateAhead(authorization);
-      const noted = async (error: unknown) => {
-        throw await this.#noted(error, request, response, "client");
+      const { grant, confirm } = await this.#depot.authenticateOptimistically(authorization);
+      const handleFailure = async (error: unknown) => {
+        throw await this.#handleFailure(error, request, response, "client");
       };
-      return { grant, confirm: () => confirm().catch(noted) };
+      return { grant, confirm: () => confirm().catch(handleFailure) };
     } catch (error) {
-      throw await this.#noted(error, request, response, "client");
+      throw await this.#handleFailure(error, request, response, "client");
     }
   }
 
   /** `key`: of a request that may have replaced the secret before. */
-  async #clientOf(credentials: Credentials, key: string | undefined): Promise<Grant> {
+  async #authenticateClient(credentials: Credentials, key: string | undefined): Promise<Grant> {
     try {
       return await this.#depot.authenticate(credentials);
     } catch (error) {
-      const next = hasCode(error, "unauthenticated") ? replacedWith(key, credentials) : undefined;
+      const next = hasCode(error, "unauthenticated") ? deriveRotatedCredentials(key, credentials) : undefined;
       if (next === undefined) throw error;
       return await this.#depot.authenticate(next);
     }
   }
 
   /** Counts a failure against its address, sets the header fields that help, and returns the error to throw. */
-  async #noted(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
+  async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
     await this.#failures.count(request, response);
     const isScript = "x-requested-with" in request.headers;
     response.setHeader(
       "WWW-Authenticate",
-      challenges[rule].map((each) => (isScript && each === basicChallenge ? scriptChallenge : each)),
+      challenges[rule].map((challenge) => (isScript && challenge === basicChallenge ? scriptChallenge : challenge)),
     );
     return error;
   }
@@ -123,13 +129,13 @@ export class Authenticator {
     const field = headers.authorization;
     if (field === undefined) throw new DepositoError("unauthenticated", "no credentials were sent");
     // `node:http` keeps the first of two fields, which may not be the one that was meant.
-    if (isRepeated(rawHeaders, "authorization")) {
+    if (hasDuplicateHeader(rawHeaders, "authorization")) {
       throw new DepositoError("unauthenticated", "the Authorization field was sent more than once");
     }
-    const last = this.#last.get(socket);
+    const last = this.#lastByConnection.get(socket);
     if (last?.field === field) return last.authorization;
     const authorization = parseAuthorization(field);
-    this.#last.set(socket, { field, authorization });
+    this.#lastByConnection.set(socket, { field, authorization });
     return authorization;
   }
 
@@ -163,7 +169,7 @@ function parseAuthorization(field: string): Authorization {
   return { type: "basic", clientId: pair.slice(0, colon), secret: pair.slice(colon + 1) };
 }
 
-function wrongKind(rule: AuthRule, caller: Caller): DepositoError {
+function wrongCallerType(rule: AuthRule, caller: Caller): DepositoError {
   const owner = caller.type === "operator" ? "an operator" : "a client";
   return new DepositoError("forbidden", `this route is for ${rule}s; the credentials are ${owner}'s`);
 }

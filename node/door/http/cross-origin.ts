@@ -1,35 +1,35 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
-import type { Reply } from "../exchange.ts";
+import type { ApiResponse } from "../exchange.ts";
 import { varyBy } from "../reply.ts";
-import { groupOrigins, type KnownGroup } from "./group-origins.ts";
+import { type ClusterEndpoints, clusterOrigins } from "./group-origins.ts";
 
-type Asked = Pick<IncomingMessage, "method" | "headers">;
+type RequestHead = Pick<IncomingMessage, "method" | "headers">;
 
 /**
  * What pages of other sites may do here (WHATWG Fetch §3.3). A browser adds its stored credentials to the requests of
  * any page, so pages of origins that are not allowed may change nothing. The consoles of the group's other nodes may: they
  * go on here when their node is gone. Other programs send no origin, and are not affected.
  */
-export class CrossOrigin {
+export class CorsPolicy {
   readonly #origins: ReadonlySet<string>;
-  readonly #isOpen: boolean;
-  readonly #group: KnownGroup;
+  readonly #allowsAnyOrigin: boolean;
+  readonly #cluster: ClusterEndpoints;
 
   /** `allowed`: as the configuration has them, origins, or `*` for all. */
-  constructor(allowed: readonly string[], group: KnownGroup) {
-    this.#group = group;
+  constructor(allowed: readonly string[], cluster: ClusterEndpoints) {
+    this.#cluster = cluster;
     this.#origins = new Set(allowed);
-    this.#isOpen = this.#origins.has("*");
+    this.#allowsAnyOrigin = this.#origins.has("*");
   }
 
   /** Sets the header fields that tell the browser what a page of another origin may send and read. */
-  describe({ method, headers }: Asked, response: Reply): void {
+  setHeaders({ method, headers }: RequestHead, response: ApiResponse): void {
     const { origin } = headers;
     let allowed = "*";
-    if (!this.#isOpen) {
+    if (!this.#allowsAnyOrigin) {
       varyBy(response, "Origin"); // a browser may keep the answer, and give it to another page later
-      if (origin === undefined || !this.#isKnown(origin, headers)) return;
+      if (origin === undefined || !this.#isAllowed(origin, headers)) return;
       allowed = origin;
     }
     // Never with the browser's stored credentials: pages send their own in header fields.
@@ -42,32 +42,32 @@ export class CrossOrigin {
   }
 
   /** The refusal of a change because of its origin; undefined if that is allowed. */
-  refusal(request: Asked): DepositoError | undefined {
+  checkOrigin(request: RequestHead): DepositoError | undefined {
     const { method = "", headers } = request;
     const { origin } = headers;
-    if (harmless.has(method) || !isForeign(headers)) return undefined;
-    if (origin !== undefined && this.#isKnown(origin, headers)) return undefined;
-    if (this.#isOpen && !mayBeUnwanted(request)) return undefined;
+    if (safeMethods.has(method) || !isCrossOrigin(headers)) return undefined;
+    if (origin !== undefined && this.#isAllowed(origin, headers)) return undefined;
+    if (this.#allowsAnyOrigin && !mayBeForged(request)) return undefined;
     return new DepositoError(
       "forbidden",
       `a page of ${origin ?? "another site"} may change nothing here, unless the configuration's corsOrigins name it`,
     );
   }
 
-  #isKnown(origin: string, { host }: IncomingHttpHeaders): boolean {
-    return this.#origins.has(origin) || groupOrigins(this.#group, host).includes(origin);
+  #isAllowed(origin: string, { host }: IncomingHttpHeaders): boolean {
+    return this.#origins.has(origin) || clusterOrigins(this.#cluster, host).includes(origin);
   }
 }
 
-const harmless: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /** Whether a page of another origin sent it, by fields that no page can set without a preflight. */
-function isForeign(headers: IncomingHttpHeaders): boolean {
+function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host, "sec-fetch-site": site, "x-forwarded-host": forwarded } = headers;
   if (typeof site === "string") return site !== "same-origin" && site !== "none";
   if (origin === undefined) return false;
   // Browsers send the field above over HTTPS only, and a proxy may use another host name than the page.
-  if (wasAgreedTo(headers)) return false;
+  if (requiresPreflight(headers)) return false;
   const hosts = [host ?? "", ...String(forwarded ?? "").split(",")].map(withoutPort);
   return !hosts.includes(withoutPort(origin.replace(/^https?:\/\//, "")));
 }
@@ -84,13 +84,13 @@ function withoutPort(host: string): string {
  * Whether a browser may have sent it without a preflight and with its stored credentials: only what a form can send.
  * Everything else goes to `*` with the page's own credentials only.
  */
-function mayBeUnwanted({ method, headers }: Asked): boolean {
+function mayBeForged({ method, headers }: RequestHead): boolean {
   const { authorization = "", "content-type": type = "text/plain" } = headers;
-  return method === "POST" && /^basic /i.test(authorization) && formTypes.test(type) && !wasAgreedTo(headers);
+  return method === "POST" && /^basic /i.test(authorization) && formTypes.test(type) && !requiresPreflight(headers);
 }
 
 /** Has a field that a browser sends for a page of another site only after this node agreed (a preflight). */
-function wasAgreedTo(headers: IncomingHttpHeaders): boolean {
+function requiresPreflight(headers: IncomingHttpHeaders): boolean {
   return ["idempotency-key", "tus-resumable", "x-requested-with"].some((name) => name in headers);
 }
 

@@ -1,21 +1,21 @@
 import type { ServerResponse } from "node:http";
-import { type Clock, repeatedly } from "../../base/clock.ts";
+import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
-import { SharedPlaces } from "../../base/shared-places.ts";
+import { FairSharePool } from "../../base/shared-places.ts";
 import type { Exchange } from "../exchange.ts";
-import { beginReply } from "../reply.ts";
+import { startResponse } from "../reply.ts";
 
 const keepAliveMs = 15_000;
 /** The most bytes that a client may leave unread, besides those in the socket buffers. */
 const maxUnreadBytes = 64 * 1024;
 /** How often the clients' credentials are checked again. */
-const checkEveryMs = 1000;
+const recheckIntervalMs = 1000;
 /** The time after which clients reconnect. */
 const retryMs = 1000;
 
 /** One event as it is sent; `data` becomes one line of JSON. */
-export interface SentEvent {
+export interface ServerSentEvent {
   readonly event: string;
   readonly data: unknown;
 }
@@ -26,52 +26,52 @@ export interface SentEvent {
  */
 export class EventStreams {
   readonly #open = new Set<ServerResponse>();
-  readonly #places: SharedPlaces;
+  readonly #slots: FairSharePool;
 
   /** @param max of clients; operators have as many as they want. */
   constructor(max: number) {
-    this.#places = new SharedPlaces(max);
+    this.#slots = new FairSharePool(max);
   }
 
   /**
-   * Streams the events of `listen`, which returns how to stop it, until either side ends, or `isWelcome` returns false.
+   * Streams the events of `subscribe`, which returns how to stop it, until either side ends, or `isAuthorized` returns false.
    * `client` is undefined for an operator.
    * @throws {DepositoError} `too-many-requests`
    */
   serve(
     { request, response, clock }: Exchange,
-    { client, isWelcome }: { readonly client: ClientId | undefined; readonly isWelcome: () => boolean },
-    listen: (tell: (event: SentEvent) => void) => () => void,
+    { client, isAuthorized }: { readonly client: ClientId | undefined; readonly isAuthorized: () => boolean },
+    subscribe: (emit: (event: ServerSentEvent) => void) => () => void,
   ): void {
     // Closed while the credentials were checked: there will be no `close` event.
     if (response.destroyed) return;
     if (client !== undefined) {
-      if (!this.#places.take(client))
+      if (!this.#slots.tryAcquire(client))
         throw new DepositoError("too-many-requests", "this client's share of the event streams of this node is open");
-      response.once("close", () => this.#places.leave(client));
+      response.once("close", () => this.#slots.release(client));
     }
-    beginReply(response, 200, headers);
+    startResponse(response, 200, headers);
     if (request.method === "HEAD") return void response.end();
     response.write(`retry: ${retryMs}\n\n`);
     this.#open.add(response);
-    const stop = listen(({ event, data }) => {
-      if (isWelcome()) write(response, `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
+    const unsubscribe = subscribe(({ event, data }) => {
+      if (isAuthorized()) write(response, `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
       else response.end();
     });
-    const rest = keepAlive(response, clock);
-    const endCheck = repeatedly(clock, checkEveryMs, () => {
-      if (!isWelcome()) response.end();
+    const stopKeepAlive = keepAlive(response, clock);
+    const stopRecheck = repeatEvery(clock, recheckIntervalMs, () => {
+      if (!isAuthorized()) response.end();
     });
     response.once("close", () => {
       this.#open.delete(response);
-      rest();
-      endCheck();
-      stop();
+      stopKeepAlive();
+      stopRecheck();
+      unsubscribe();
     });
   }
 
   /** Ends all open streams; later requests are served as usual. */
-  end(): void {
+  closeAll(): void {
     for (const response of this.#open) response.end();
   }
 }
@@ -87,7 +87,7 @@ const headers = {
 };
 
 function keepAlive(response: ServerResponse, clock: Clock): () => void {
-  return repeatedly(clock, keepAliveMs, () => write(response, ": keep-alive\n\n"));
+  return repeatEvery(clock, keepAliveMs, () => write(response, ": keep-alive\n\n"));
 }
 
 function write(response: ServerResponse, text: string): void {

@@ -1,4 +1,4 @@
-import { roughly } from "../../base/roughly.ts";
+import { approximateBytes } from "../../base/roughly.ts";
 
 /** A sample of a number of bytes: its name, its labels, its value. */
 const bytesSample = /^(deposito_(?!node_takes_)\w*_bytes(_total)?(?:\{.*\})?) (\d+)$/gm;
@@ -9,9 +9,9 @@ const counterStep = 10_000_000;
  * The metrics as everyone may read them. Bytes are rounded down, because exact numbers would tell the size of a client's
  * deposit; their order of magnitude is enough for graphs and alerts.
  */
-export function everyonesMetrics(exact: string): string {
+export function publicMetrics(exact: string): string {
   return exact.replaceAll(bytesSample, (_, series: string, isCounter: string | undefined, value: string) => {
     const bytes = Number(value);
-    return `${series} ${isCounter === undefined ? roughly(bytes) : bytes - (bytes % counterStep)}`;
+    return `${series} ${isCounter === undefined ? approximateBytes(bytes) : bytes - (bytes % counterStep)}`;
   });
 }

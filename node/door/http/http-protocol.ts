@@ -3,14 +3,14 @@ import { DepositoError } from "../../base/errors.ts";
 import type { ApiConfig } from "../context.ts";
 import type { Protocol } from "../request.ts";
 import type { Authenticator } from "./authenticator.ts";
-import { CrossOrigin } from "./cross-origin.ts";
-import type { KnownGroup } from "./group-origins.ts";
-import { describeProblem } from "./problem-document.ts";
+import { CorsPolicy } from "./cross-origin.ts";
+import type { ClusterEndpoints } from "./group-origins.ts";
+import { formatRawProblem } from "./problem-document.ts";
 import type { ProblemHandler } from "./problem-handler.ts";
 
-export interface HttpProtocolOptions extends KnownGroup {
+export interface HttpProtocolOptions extends ClusterEndpoints {
   readonly app: Express;
-  readonly authenticator: Pick<Authenticator, "identify">;
+  readonly authenticator: Pick<Authenticator, "authenticate">;
   readonly config: Pick<ApiConfig, "corsOrigins">;
   readonly problems: ProblemHandler;
   /** The answer where no route is. */
@@ -22,22 +22,22 @@ const healthPath = /^\/(?:livez|readyz|metrics)$/;
 /** The HTTP API: problem documents, and Express, which finds the route. */
 export function httpProtocol(options: HttpProtocolOptions): Protocol {
   const { app, authenticator, config, problems, noRoute } = options;
-  const crossOrigin = new CrossOrigin(config.corsOrigins ?? [], options);
+  const cors = new CorsPolicy(config.corsOrigins ?? [], options);
   return {
-    describeRefusal: describeProblem,
+    formatRawError: formatRawProblem,
     refusesExpectations: true,
-    describeToPages: (request, response) => crossOrigin.describe(request, response),
-    refusalOf: (request) => refusalOfForm(request) ?? crossOrigin.refusal(request),
+    setCorsHeaders: (request, response) => cors.setHeaders(request, response),
+    checkHeaders: (request) => checkNotMultipartForm(request) ?? cors.checkOrigin(request),
     isHealthCheck: ({ target }) => healthPath.test(target.path),
-    exceedShare: async ({ request, response }) => {
+    admitOverLimit: async ({ request, response }) => {
       if (!isBearer(request))
         throw new DepositoError("too-many-requests", "this address has its share of this node's requests under way");
-      await authenticator.identify(request, response, "operator");
+      await authenticator.authenticate(request, response, "operator");
     },
     // Its last handler is reached by requests for no route, and by those whose path Express cannot parse at all.
     serve: ({ request, response }) =>
-      app(request, response, (error?: unknown) => problems.answer(error ?? noRoute(), request, response)),
-    refuse: (error, { request, response }) => problems.answer(error, request, response),
+      app(request, response, (error?: unknown) => problems.respond(error ?? noRoute(), request, response)),
+    refuse: (error, { request, response }) => problems.respond(error, request, response),
   };
 }
 
@@ -46,7 +46,7 @@ function isBearer({ headers }: Request): boolean {
 }
 
 /** The form's envelope would be stored around the file, or taken for JSON. */
-function refusalOfForm({ headers }: Request): DepositoError | undefined {
+function checkNotMultipartForm({ headers }: Request): DepositoError | undefined {
   if (!/^multipart\/form-data\b/i.test(headers["content-type"] ?? "")) return undefined;
   return new DepositoError("unsupported-media-type", "no form is taken: send the file itself, as curl -T FILE does");
 }

@@ -1,11 +1,11 @@
 import type { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
 import type { Exchange } from "../exchange.ts";
-import { statedDigests } from "../headers/repr-digest.ts";
+import { declaredDigests } from "../headers/repr-digest.ts";
 import { UploadBody } from "../upload-body.ts";
-import { describeIssues, inWords } from "./validation.ts";
+import { describeIssues, plainMessages } from "./validation.ts";
 
-const usualMaxBytes = 64 * 1024;
+const defaultMaxBytes = 64 * 1024;
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** The problems of routes that read a JSON body. */
@@ -41,7 +41,7 @@ export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, opti
     throw new DepositoError("unsupported-media-type", "the body must be sent as Content-Type: application/json");
   }
   refuseContentCoding(exchange);
-  return validate(schema, parse(await readInTime(exchange, options)));
+  return validate(schema, parse(await readWithDeadline(exchange, options)));
 }
 
 /** @throws {DepositoError} `unsupported-media-type`, because bodies are never decoded. */
@@ -51,16 +51,16 @@ export function refuseContentCoding({ request }: Exchange): void {
   throw new DepositoError("unsupported-media-type", "Content-Encoding is not supported: send the bytes as they are");
 }
 
-async function readInTime(
+async function readWithDeadline(
   exchange: Exchange,
-  { uploadIdleMs: idleMs, maxBytes = usualMaxBytes }: JsonBodyOptions,
+  { uploadIdleMs: idleMs, maxBytes = defaultMaxBytes }: JsonBodyOptions,
 ): Promise<Buffer> {
-  const late = Promise.withResolvers<never>();
+  const timeout = Promise.withResolvers<never>();
   const cancel = exchange.clock.after(idleMs, () =>
-    late.reject(new DepositoError("upload-timeout", `the JSON body did not arrive within ${idleMs} ms`)),
+    timeout.reject(new DepositoError("upload-timeout", `the JSON body did not arrive within ${idleMs} ms`)),
   );
   try {
-    return await Promise.race([readAll(exchange, idleMs, maxBytes), late.promise]);
+    return await Promise.race([readAll(exchange, idleMs, maxBytes), timeout.promise]);
   } finally {
     cancel();
   }
@@ -72,7 +72,7 @@ async function readAll({ request, response, clock }: Exchange, idleMs: number, m
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
   const chunks: Uint8Array[] = [];
   const { access } = response.locals;
-  const digests = statedDigests(request.headers);
+  const digests = declaredDigests(request.headers);
   const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs, clock, access, digests });
   for await (const chunk of body) {
     chunks.push(chunk);
@@ -89,7 +89,7 @@ function parse(bytes: Buffer): unknown {
 }
 
 function validate<T>(schema: z.ZodType<T>, value: unknown): T {
-  const result = schema.safeParse(value, inWords);
+  const result = schema.safeParse(value, plainMessages);
   if (result.success) return result.data;
   throw new DepositoError("invalid-body", describeIssues(result.error), { cause: result.error });
 }

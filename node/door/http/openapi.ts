@@ -11,7 +11,7 @@ import { type AuthRule, type Route, refusesConditions } from "./route.ts";
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
 /** The problems of any request, and those of each authentication rule. */
-const always: readonly ProblemCode[] = [
+const commonProblems: readonly ProblemCode[] = [
   "invalid-request",
   "no-such-route",
   "method-not-allowed",
@@ -20,7 +20,7 @@ const always: readonly ProblemCode[] = [
   "too-many-requests",
   "internal-error",
 ];
-const byRule: Readonly<Record<AuthRule, readonly ProblemCode[]>> = {
+const problemsByAuthRule: Readonly<Record<AuthRule, readonly ProblemCode[]>> = {
   none: [],
   client: ["unauthenticated", "forbidden", "no-quorum"],
   operator: ["unauthenticated", "forbidden", "no-quorum"],
@@ -34,13 +34,21 @@ const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
 };
 
 /** The sections of the document, each with the beginnings of its paths. */
-const parts = [
-  { name: "Files", begins: "/v1/files", description: "The bytes that clients deposit, by name." },
-  { name: "Records", begins: "/v1/records", description: "What the cluster knows of a file." },
-  { name: "Uploads", begins: "/v1/uploads", description: "Large files in parts, by the tus protocol 1.0 (tus.io)." },
-  { name: "Clients", begins: "/v1/clients", description: "Who deposits, and with which secret." },
-  { name: "Cluster", begins: "/v1/cluster", description: "The nodes, how they are, and what operators do with them." },
-  { name: "Node", begins: "/", description: "What one node tells of itself, and its pages." },
+const sections = [
+  { name: "Files", pathPrefix: "/v1/files", description: "The bytes that clients deposit, by name." },
+  { name: "Records", pathPrefix: "/v1/records", description: "What the cluster knows of a file." },
+  {
+    name: "Uploads",
+    pathPrefix: "/v1/uploads",
+    description: "Large files in parts, by the tus protocol 1.0 (tus.io).",
+  },
+  { name: "Clients", pathPrefix: "/v1/clients", description: "Who deposits, and with which secret." },
+  {
+    name: "Cluster",
+    pathPrefix: "/v1/cluster",
+    description: "The nodes, how they are, and what operators do with them.",
+  },
+  { name: "Node", pathPrefix: "/", description: "What one node tells of itself, and its pages." },
 ] as const;
 
 /** The OpenAPI 3.1 document of the routes. */
@@ -57,22 +65,22 @@ export function openApiDocument(routes: readonly Route[]): Document {
     description: "The admin token",
   });
   for (const route of routes) {
-    const { method, path, auth, describe } = route;
-    const codes = [...(describe.problems ?? []), ...impliedBy(route), ...byRule[auth], ...always];
+    const { method, path, auth, doc } = route;
+    const codes = [...(doc.problems ?? []), ...impliedProblems(route), ...problemsByAuthRule[auth], ...commonProblems];
     registry.registerPath({
       method,
       path,
-      summary: describe.summary,
-      tags: parts
-        .filter(({ begins }) => path.startsWith(begins))
+      summary: doc.summary,
+      tags: sections
+        .filter(({ pathPrefix }) => path.startsWith(pathPrefix))
         .slice(0, 1)
         .map(({ name }) => name),
       operationId: operationId(method, path),
       security: security[auth],
-      ...(describe.request && { request: describe.request }),
+      ...(doc.request && { request: doc.request }),
       responses: {
         ...problemResponses(codes, method === "head" ? undefined : { [problemMediaType]: { schema: problemDocument } }),
-        ...describe.responses,
+        ...doc.responses,
       },
     });
   }
@@ -83,22 +91,22 @@ export function openApiDocument(routes: readonly Route[]): Document {
       version: "1",
       description: "Deposit files with as many replicas as you want, and get back exactly those bytes from any node.",
     },
-    tags: parts.map(({ name, description }) => ({ name, description })),
+    tags: sections.map(({ name, description }) => ({ name, description })),
   });
-  return JSON.parse(JSON.stringify(document, portable)) as Document;
+  return JSON.parse(JSON.stringify(document, dropUnicodePatterns)) as Document;
 }
 
 /**
  * Leaves out the patterns that need the flag `u`. The generator writes `/…$/u` as `…$/u`, which nothing matches, and
  * the regular expressions of Python and others do not know `\p{…}`.
  */
-function portable(key: string, value: unknown): unknown {
+function dropUnicodePatterns(key: string, value: unknown): unknown {
   return key === "pattern" && typeof value === "string" && value.endsWith("$/u") ? undefined : value;
 }
 
-function impliedBy(route: Route): readonly ProblemCode[] {
-  const { path, describe } = route;
-  const hasJson = describe.request?.body?.content["application/json"] !== undefined;
+function impliedProblems(route: Route): readonly ProblemCode[] {
+  const { path, doc } = route;
+  const hasJson = doc.request?.body?.content["application/json"] !== undefined;
   return [
     ...(path.startsWith("/v1/") ? (["invalid-query"] as const) : []),
     ...(refusesConditions(route) ? (["invalid-header"] as const) : []),
@@ -113,11 +121,13 @@ function problemResponses(
 ): Record<string, ResponseConfig> {
   const byStatus = Map.groupBy(new Set(codes), (code) => String(problems[code].status));
   return Object.fromEntries(
-    Array.from(byStatus, ([status, group]): [string, ResponseConfig] => [
+    Array.from(byStatus, ([status, codesOfStatus]): [string, ResponseConfig] => [
       status,
       {
-        description: group.map((code) => `\`${code}\`: ${problems[code].title}. ${problems[code].remedy}`).join("\n\n"),
-        headers: responseHeaders(group),
+        description: codesOfStatus
+          .map((code) => `\`${code}\`: ${problems[code].title}. ${problems[code].remedy}`)
+          .join("\n\n"),
+        headers: responseHeaders(codesOfStatus),
         ...(content && { content }),
       },
     ]),

@@ -1,5 +1,5 @@
 import type { ProblemDocument } from "../../../client/wire.ts";
-import type { Refusal } from "../parser-errors.ts";
+import type { RawErrorResponse } from "../parser-errors.ts";
 import { type ProblemCode, problems } from "./problems.ts";
 
 /** The media type of problem documents (RFC 9457). */
@@ -12,7 +12,7 @@ export function problemDocument(code: ProblemCode, detail: string, requestId: st
 }
 
 /** The same for a request that could not be parsed. */
-export function describeProblem(code: ProblemCode, detail: string, requestId: string): Refusal {
+export function formatRawProblem(code: ProblemCode, detail: string, requestId: string): RawErrorResponse {
   const body = JSON.stringify(problemDocument(code, detail, requestId));
   return { status: problems[code].status, mediaType: problemMediaType, body };
 }

@@ -3,12 +3,12 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { Reply } from "../exchange.ts";
+import type { ApiResponse } from "../exchange.ts";
 import { send } from "../reply.ts";
 import { problemDocument, problemMediaType } from "./problem-document.ts";
 import { type Problem, type ProblemCode, problemOf, problems } from "./problems.ts";
 
-interface Answered {
+interface ResolvedProblem {
   readonly code: ProblemCode;
   readonly problem: Problem;
   readonly detail: string;
@@ -34,9 +34,9 @@ export class ProblemHandler {
   }
 
   /** Special header fields (`Allow`, `WWW-Authenticate`, …) must be set on the response before. */
-  answer(error: unknown, request: IncomingMessage, response: Reply): void {
+  respond(error: unknown, request: IncomingMessage, response: ApiResponse): void {
     const { requestId } = response.locals;
-    const { code, problem, detail } = forUploads(request, this.#translate(error, requestId));
+    const { code, problem, detail } = adjustForTus(request, this.#translate(error, requestId));
     if (problem.status >= 500) this.#log(error, problem, { requestId, method: request.method, code });
     if (response.headersSent || hasCode(error, "upload-aborted")) {
       // A reply that has begun must not look complete, and a client that has left needs none.
@@ -58,7 +58,7 @@ export class ProblemHandler {
     if (error instanceof InvariantError || hasCode(error, "storage-failed")) this.#onFatal(error);
   }
 
-  #translate(error: unknown, requestId: string): Answered {
+  #translate(error: unknown, requestId: string): ResolvedProblem {
     if (error instanceof DepositoError) {
       const known = problemOf(error.code);
       if (known !== undefined && known.code !== "internal-error") return { ...known, detail: error.message };
@@ -69,12 +69,12 @@ export class ProblemHandler {
     return { code: "internal-error", problem: problems["internal-error"], detail: `request ${requestId}` };
   }
 
-  #log(error: unknown, { status }: Problem, facts: Readonly<Record<string, unknown>>): void {
+  #log(error: unknown, { status }: Problem, fields: Readonly<Record<string, unknown>>): void {
     if (hasCode(error, "upload-aborted")) return;
-    if (status === 500) this.#logger.error({ ...facts, err: error }, "a request failed");
+    if (status === 500) this.#logger.error({ ...fields, err: error }, "a request failed");
     else
       this.#logger.warn(
-        { ...facts, reason: error instanceof Error ? error.message : undefined },
+        { ...fields, reason: error instanceof Error ? error.message : undefined },
         "a request was refused",
       );
   }
@@ -84,11 +84,11 @@ export class ProblemHandler {
  * Answers 423 to a question about an upload that is out of reach now: after other errors tus clients begin at the first
  * byte again. After 429 to a part they would never try again.
  */
-function forUploads({ method, url = "" }: IncomingMessage, answered: Answered): Answered {
-  const mayPass = answered.problem.retryAfterSeconds !== undefined;
-  const isMisread = method === "HEAD" || answered.code === "too-many-requests";
-  if (!mayPass || !isMisread || !url.startsWith("/v1/uploads/")) return answered;
-  return { ...answered, code: "upload-unreachable", problem: problems["upload-unreachable"] };
+function adjustForTus({ method, url = "" }: IncomingMessage, resolved: ResolvedProblem): ResolvedProblem {
+  const isTransient = resolved.problem.retryAfterSeconds !== undefined;
+  const isMisread = method === "HEAD" || resolved.code === "too-many-requests";
+  if (!isTransient || !isMisread || !url.startsWith("/v1/uploads/")) return resolved;
+  return { ...resolved, code: "upload-unreachable", problem: problems["upload-unreachable"] };
 }
 
 /** Express refuses a path that cannot be decoded with a `URIError` and a 400. */

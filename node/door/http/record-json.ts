@@ -2,25 +2,25 @@ import type { FileRecordJson } from "../../../client/wire.ts";
 import { lockedUntil } from "../../catalog/locks.ts";
 import { fileTag } from "../../catalog/preconditions.ts";
 import type { FileRecord } from "../../catalog/types.ts";
-import type { FileStanding } from "../../depot/standing.ts";
-import type { Depot } from "../../depot/types.ts";
-import { termsJson } from "../file-terms.ts";
+import type { FileHealth } from "../../depot/standing.ts";
+import type { Service } from "../../depot/types.ts";
+import { metadataJson } from "../file-terms.ts";
 import { isoTime } from "../iso-time.ts";
 
 /** A record as clients see it, with its present state and holders. */
-export function recordJson(depot: Pick<Depot, "standing">, record: FileRecord): FileRecordJson {
+export function recordJson(service: Pick<Service, "health">, record: FileRecord): FileRecordJson {
   return {
     name: record.name,
     size: record.blob.sizeBytes,
     sha256: record.blob.sha256,
-    ...termsJson(record),
+    ...metadataJson(record),
     ...lockJson(record),
     version: record.version,
     etag: fileTag(record.blob.sha256),
     createdAt: isoTime(record.createdAt),
     updatedAt: isoTime(record.updatedAt),
     ...(record.modifiedAt === undefined ? {} : { modifiedAt: isoTime(record.modifiedAt) }),
-    ...standingJson(depot.standing(record)),
+    ...healthJson(service.health(record)),
   };
 }
 
@@ -31,11 +31,11 @@ export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecor
 }
 
 /** The fields of a record about its state. */
-export function standingJson({
+export function healthJson({
   state,
   remedy,
   placement,
-}: FileStanding): Pick<FileRecordJson, "state" | "remedy" | "placement"> {
+}: FileHealth): Pick<FileRecordJson, "state" | "remedy" | "placement"> {
   return {
     state,
     ...(remedy === undefined ? {} : { remedy }),

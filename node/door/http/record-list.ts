@@ -1,16 +1,16 @@
 import { asListed, type ListedFile } from "../../catalog/listed-file.ts";
 import type { FileRecord } from "../../catalog/types.ts";
-import type { Standings } from "../../depot/standing.ts";
+import type { HealthView } from "../../depot/standing.ts";
 import { attributesJson } from "../file-terms.ts";
-import { escapingBy, TextBytes } from "../text-bytes.ts";
-import { lockJson, standingJson } from "./record-json.ts";
+import { createEscaping, DocumentWriter } from "../text-bytes.ts";
+import { healthJson, lockJson } from "./record-json.ts";
 
 /** The size of a usual record with three replicas, or more. */
-const usualBytes = 640;
-const inJson = escapingBy(/[^\0-\x1f"\\]/, (text) => JSON.stringify(text).slice(1, -1));
+const typicalRecordBytes = 640;
+const jsonEscaping = createEscaping(/[^\0-\x1f"\\]/, (text) => JSON.stringify(text).slice(1, -1));
 
 const json = (text: string): Buffer => Buffer.from(text);
-const before = {
+const prefixes = {
   name: json('{"name":"'),
   size: json('","size":'),
   sha256: json(',"sha256":"'),
@@ -21,7 +21,7 @@ const before = {
   createdAt: json('\\"","createdAt":"'),
   updatedAt: json('","updatedAt":"'),
   modifiedAt: json('","modifiedAt":"'),
-  standing: json('",'),
+  health: json('",'),
 };
 const comma = json(",");
 
@@ -29,68 +29,68 @@ const comma = json(",");
  * `{"records":[…], …rest}`, with each record as in `recordJson`. For speed, the fields of a listed file are copied from
  * its row without being decoded, and equal standings are formatted once.
  */
-export function recordList(records: readonly FileRecord[], standings: Standings, rest: object): Buffer {
-  const list = new TextBytes(usualBytes * records.length + 4096, inJson);
-  const texts = new StandingTexts(standings);
-  list.raw(json('{"records":['));
-  for (const [place, record] of records.entries()) {
-    if (place > 0) list.raw(comma);
-    writeFile(list, asListed(record), texts);
+export function serializeRecordList(records: readonly FileRecord[], healthView: HealthView, rest: object): Buffer {
+  const writer = new DocumentWriter(typicalRecordBytes * records.length + 4096, jsonEscaping);
+  const healthCache = new HealthJsonCache(healthView);
+  writer.raw(json('{"records":['));
+  for (const [index, record] of records.entries()) {
+    if (index > 0) writer.raw(comma);
+    writeFile(writer, asListed(record), healthCache);
   }
-  list.raw(json(`],${JSON.stringify(rest).slice(1)}`));
-  return list.written;
+  writer.raw(json(`],${JSON.stringify(rest).slice(1)}`));
+  return writer.written;
 }
 
-function writeFile(list: TextBytes, file: ListedFile, texts: StandingTexts): void {
+function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: HealthJsonCache): void {
   const sha256 = file.rawSha256;
-  list.raw(before.name);
-  list.text(file.rawName);
-  list.raw(before.size);
-  list.whole(file.sizeBytes);
-  list.raw(before.sha256);
-  list.hex(sha256);
-  list.raw(before.contentType);
-  list.text(file.rawContentType);
-  list.raw(before.replicas);
-  list.whole(file.replicas);
+  writer.raw(prefixes.name);
+  writer.text(file.rawName);
+  writer.raw(prefixes.size);
+  writer.integer(file.sizeBytes);
+  writer.raw(prefixes.sha256);
+  writer.hex(sha256);
+  writer.raw(prefixes.contentType);
+  writer.text(file.rawContentType);
+  writer.raw(prefixes.replicas);
+  writer.integer(file.replicas);
   if (file.hasRecordAttributes)
-    list.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
-  list.raw(before.version);
-  list.whole(file.version);
-  list.raw(before.etag);
-  list.hex(sha256);
-  list.raw(before.createdAt);
-  list.time(file.createdAt);
-  list.raw(before.updatedAt);
-  list.time(file.updatedAt);
+    writer.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
+  writer.raw(prefixes.version);
+  writer.integer(file.version);
+  writer.raw(prefixes.etag);
+  writer.hex(sha256);
+  writer.raw(prefixes.createdAt);
+  writer.time(file.createdAt);
+  writer.raw(prefixes.updatedAt);
+  writer.time(file.updatedAt);
   const { modifiedAt } = file;
   if (modifiedAt !== undefined) {
-    list.raw(before.modifiedAt);
-    list.time(modifiedAt);
+    writer.raw(prefixes.modifiedAt);
+    writer.time(modifiedAt);
   }
-  list.raw(before.standing);
-  list.raw(texts.of(file));
+  writer.raw(prefixes.health);
+  writer.raw(healthCache.of(file));
 }
 
 /** The standings of files, formatted as the end of their records. */
-class StandingTexts {
-  readonly #standings: Standings;
+class HealthJsonCache {
+  readonly #healthView: HealthView;
   readonly #byRounds = new Map<number, Map<string, Buffer>>();
 
-  constructor(standings: Standings) {
-    this.#standings = standings;
+  constructor(healthView: HealthView) {
+    this.#healthView = healthView;
   }
 
   of(file: ListedFile): Buffer {
     const { bytes, from } = file.rawBlobId;
-    const rounds = this.#standings.roundsOf(bytes, from, file.createdAt);
-    let known = this.#byRounds.get(rounds);
-    if (known === undefined) this.#byRounds.set(rounds, (known = new Map<string, Buffer>()));
+    const rounds = this.#healthView.scrubGroupOf(bytes, from, file.createdAt);
+    let byPlacement = this.#byRounds.get(rounds);
+    if (byPlacement === undefined) this.#byRounds.set(rounds, (byPlacement = new Map<string, Buffer>()));
     const { placementKey } = file;
-    let text = known.get(placementKey);
+    let text = byPlacement.get(placementKey);
     if (text === undefined) {
-      text = json(JSON.stringify(standingJson(this.#standings.of(file))).slice(1));
-      known.set(placementKey, text);
+      text = json(JSON.stringify(healthJson(this.#healthView.of(file))).slice(1));
+      byPlacement.set(placementKey, text);
     }
     return text;
   }

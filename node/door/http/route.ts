@@ -1,6 +1,6 @@
 import type { RouteConfig } from "@asteasolutions/zod-to-openapi";
 import type { Grant } from "../../depot/grant.ts";
-import type { AheadGrant } from "../../depot/types.ts";
+import type { OptimisticGrant } from "../../depot/types.ts";
 import type { Exchange } from "../exchange.ts";
 import type { ProblemCode } from "./problems.ts";
 
@@ -8,7 +8,7 @@ import type { ProblemCode } from "./problems.ts";
 export type AuthRule = "none" | "client" | "operator" | "either";
 
 /** The description of a route in the OpenAPI document. */
-export interface Description {
+export interface RouteDoc {
   readonly summary: string;
   /** Without a query schema, a route below `/v1` refuses any query. */
   readonly request?: NonNullable<RouteConfig["request"]>;
@@ -17,17 +17,17 @@ export interface Description {
   readonly problems?: readonly ProblemCode[];
 }
 
-interface Declaration {
+interface RouteBase {
   readonly method: "get" | "head" | "put" | "patch" | "post" | "delete" | "options";
   /** As in the OpenAPI document: `{parameter}` stands for a part of the path; `{name}` at the end takes all the rest, raw. */
   readonly path: string;
-  readonly describe: Description;
+  readonly doc: RouteDoc;
   /** It decides the conditions of its request, or refuses them itself; see `refusesConditions`. */
   readonly readsConditions?: true;
 }
 
 /** One method of one path: who may use it, what it is documented as, and what it does. */
-export type Route = Declaration &
+export type Route = RouteBase &
   (
     | {
         readonly auth: "client";
@@ -36,7 +36,7 @@ export type Route = Declaration &
         readonly handle: (exchange: Exchange, grant: Grant) => Promise<void>;
       }
     /** Works while the credentials are still being confirmed, and awaits that before it answers. */
-    | { readonly auth: "client"; readonly handleAhead: (exchange: Exchange, ahead: AheadGrant) => Promise<void> }
+    | { readonly auth: "client"; readonly handleAhead: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void> }
     /** Undefined for an operator. */
     | {
         readonly auth: "either";

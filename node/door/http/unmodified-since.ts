@@ -1,28 +1,28 @@
 import { modifiedAtOf } from "../../catalog/file-changes.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import type { Grant } from "../../depot/grant.ts";
-import { pinnedByDate } from "../conditions.ts";
+import { resolveUnmodifiedSince } from "../conditions.ts";
 import type { ApiOptions } from "../context.ts";
 import { type Exchange, fileNameOf } from "../exchange.ts";
 import type { Route } from "./route.ts";
 
 /** The field's description in the OpenAPI document. */
-export const sinceDescription = "An HTTP date, such as Last-Modified: only if the file is no newer";
+export const unmodifiedSinceDescription = "An HTTP date, such as Last-Modified: only if the file is no newer";
 
 /** The same route, which also honours `If-Unmodified-Since`. */
-export function honouringDate(
-  options: Pick<ApiOptions, "depot" | "clock">,
+export function withUnmodifiedSince(
+  options: Pick<ApiOptions, "service" | "clock">,
   route: Route,
   tagOf: (record: FileRecord) => string,
 ): Route {
   const prefix = route.path.slice(0, -"{name}".length);
   // A record changes with every edit, a file only with what its readers get.
   const changedMs = (record: FileRecord) => (prefix === "/v1/records/" ? record.updatedAt : modifiedAtOf(record));
-  const pin = async (exchange: Exchange, grant: Grant): Promise<void> => {
+  const resolveCondition = async (exchange: Exchange, grant: Grant): Promise<void> => {
     const { request } = exchange;
-    const mayBeRepeated = request.headers["idempotency-key"] !== undefined;
-    const file = { grant, name: fileNameOf(exchange, prefix), tagOf, changedMs, mayBeRepeated };
-    Object.assign(request.headers, await pinnedByDate(options, request.headers, file));
+    const mayBeRetry = request.headers["idempotency-key"] !== undefined;
+    const file = { grant, name: fileNameOf(exchange, prefix), tagOf, changedMs, mayBeRetry };
+    Object.assign(request.headers, await resolveUnmodifiedSince(options, request.headers, file));
   };
   if ("handleAhead" in route)
     return {
@@ -31,7 +31,7 @@ export function honouringDate(
       handleAhead: async (exchange, ahead) => {
         if (exchange.request.headers["if-unmodified-since"] !== undefined) {
           await ahead.confirm();
-          await pin(exchange, ahead.grant);
+          await resolveCondition(exchange, ahead.grant);
         }
         await route.handleAhead(exchange, ahead);
       },
@@ -41,7 +41,7 @@ export function honouringDate(
     ...route,
     readsConditions: true,
     handle: async (exchange: Exchange, grant: Grant) => {
-      await pin(exchange, grant);
+      await resolveCondition(exchange, grant);
       await route.handle(exchange, grant);
     },
   };

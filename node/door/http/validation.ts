@@ -14,21 +14,21 @@ export function describeIssues(error: z.ZodError): string {
 }
 
 /** Replaces messages of the schema library that use its own terms. */
-export const inWords: z.core.ParseContext<z.core.$ZodIssue> = {
+export const plainMessages: z.core.ParseContext<z.core.$ZodIssue> = {
   error: ({ input }) => (input === undefined ? "is missing" : undefined),
 };
 
 /** The result of each schema for an empty query, which most requests have. */
-const ofNoQuery = new WeakMap<z.ZodType, unknown>();
+const emptyQueryCache = new WeakMap<z.ZodType, unknown>();
 
 /**
  * The query of the request, as `schema` describes it.
  * @throws {DepositoError} `invalid-query`: unknown, repeated or out of range; the detail names the parameter.
  */
 export function readQuery<T>({ target }: Exchange, schema: z.ZodType<T>): T {
-  if (target.query === "" && ofNoQuery.has(schema)) return ofNoQuery.get(schema) as T;
-  const result = schema.safeParse(Object.fromEntries(parseQuery(target.query)), inWords);
-  if (target.query === "" && result.success) ofNoQuery.set(schema, result.data);
+  if (target.query === "" && emptyQueryCache.has(schema)) return emptyQueryCache.get(schema) as T;
+  const result = schema.safeParse(Object.fromEntries(parseQuery(target.query)), plainMessages);
+  if (target.query === "" && result.success) emptyQueryCache.set(schema, result.data);
   if (result.success) return result.data;
   throw new DepositoError("invalid-query", describeIssues(result.error), { cause: result.error });
 }

@@ -1,29 +1,29 @@
 import type { FileRecord } from "../../catalog/types.ts";
-import type { Depot } from "../../depot/types.ts";
+import type { Service } from "../../depot/types.ts";
 import type { Exchange } from "../exchange.ts";
 
 /** Proxies give up an answer that brings no byte for a minute. */
-const longestSeconds = 50;
+const maxWaitSeconds = 50;
 
 /** The field's description in the OpenAPI document. */
-export const preferDescription = `wait=N: answer when the file is whole, or after N seconds, ${longestSeconds} at most (RFC 7240)`;
+export const preferDescription = `wait=N: answer when the file is whole, or after N seconds, ${maxWaitSeconds} at most (RFC 7240)`;
 
 /** Waits as `Prefer: wait=N` asks; returns the record, and the header fields that confirm the preference. */
-export async function asPreferred(
-  depot: Pick<Depot, "whenReplicated">,
+export async function applyWaitPreference(
+  service: Pick<Service, "whenReplicated">,
   { request, response }: Exchange,
   record: FileRecord,
 ): Promise<{ readonly record: FileRecord; readonly headers: Readonly<Record<string, string>> }> {
   const { prefer } = request.headers;
-  const asked = prefer === undefined ? undefined : parseWait([prefer].flat().join(", "));
-  if (asked === undefined) return { record, headers: {} };
-  const seconds = Math.min(asked, longestSeconds);
-  const gone = new AbortController();
-  const leave = () => gone.abort();
-  response.once("close", leave);
-  const standing = await depot.whenReplicated(record, { withinMs: seconds * 1000, signal: gone.signal });
-  response.off("close", leave);
-  return { record: standing, headers: { "Preference-Applied": `wait=${seconds}` } };
+  const requestedSeconds = prefer === undefined ? undefined : parseWait([prefer].flat().join(", "));
+  if (requestedSeconds === undefined) return { record, headers: {} };
+  const seconds = Math.min(requestedSeconds, maxWaitSeconds);
+  const disconnect = new AbortController();
+  const onClose = () => disconnect.abort();
+  response.once("close", onClose);
+  const latest = await service.whenReplicated(record, { withinMs: seconds * 1000, signal: disconnect.signal });
+  response.off("close", onClose);
+  return { record: latest, headers: { "Preference-Applied": `wait=${seconds}` } };
 }
 
 const wait = /(?:^|,)[ \t]*wait[ \t]*(?:=([^,;]*))?(?=[,;]|$)/i;

@@ -1,8 +1,8 @@
 import type { Server } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import { ClientAccess } from "../client-access.ts";
-import { type ApiOptions, newDoorShares } from "../context.ts";
-import { createDoorServer } from "../server.ts";
+import { type ApiOptions, createAdmissionControl } from "../context.ts";
+import { createApiServer } from "../server.ts";
 import { Authenticator } from "./authenticator.ts";
 import { httpProtocol } from "./http-protocol.ts";
 import { mountRoutes } from "./mount.ts";
@@ -13,7 +13,7 @@ import { livezRoute, readyzRoute } from "./routes/health.ts";
 import { metricsRoute } from "./routes/metrics.ts";
 import { problemPageRoutes } from "./routes/problem-page.ts";
 
-export interface WaitingRoomOptions
+export interface StartupServerOptions
   extends Pick<ApiOptions, "self" | "config" | "metrics" | "logger" | "clock" | "limits" | "onFatal" | "certificate"> {
   /** Why the node does not serve yet; at least one reason. */
   readonly reasons: () => readonly string[];
@@ -23,14 +23,19 @@ export interface WaitingRoomOptions
  * Serves the API port while the node starts, which may take long if it waits for others: health, metrics and the
  * console; all other requests are answered with the reasons why it is not ready. It does not listen yet.
  */
-export function createWaitingRoom(options: WaitingRoomOptions & PageOptions): Server {
+export function createStartupServer(options: StartupServerOptions & PageOptions): Server {
   const { reasons } = options;
-  const notYet = () => new DepositoError("no-quorum", `this node does not serve yet: ${reasons().join("; ")}`);
+  const notReady = () => new DepositoError("no-quorum", `this node does not serve yet: ${reasons().join("; ")}`);
   const problems = new ProblemHandler(options);
   // Credentials cannot be checked without a catalog, and none of these routes needs any.
-  const refuse = () => Promise.reject(notYet());
-  const depot = { authenticate: refuse, authenticateAhead: refuse, isValid: () => false, noteUse: () => undefined };
-  const authenticator = new Authenticator({ ...options, depot });
+  const refuse = () => Promise.reject(notReady());
+  const service = {
+    authenticate: refuse,
+    authenticateOptimistically: refuse,
+    isValid: () => false,
+    recordUse: () => undefined,
+  };
+  const authenticator = new Authenticator({ ...options, service });
   const routes = [
     livezRoute(options),
     readyzRoute({ replication: { readiness: () => ({ ready: false, reasons: reasons() }) } }),
@@ -38,9 +43,9 @@ export function createWaitingRoom(options: WaitingRoomOptions & PageOptions): Se
     ...problemPageRoutes,
     ...consoleRoutes(options),
   ];
-  const shares = newDoorShares(options);
-  const access = new ClientAccess({ ...options, depot, shares });
-  const app = mountRoutes(routes, { ...options, authenticator, access, problems, pace: shares.transfers });
-  const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute: notYet });
-  return createDoorServer({ ...options, app, protocol, shares });
+  const admission = createAdmissionControl(options);
+  const access = new ClientAccess({ ...options, service, admission });
+  const app = mountRoutes(routes, { ...options, authenticator, access, problems, throttle: admission.transfers });
+  const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute: notReady });
+  return createApiServer({ ...options, app, protocol, admission });
 }

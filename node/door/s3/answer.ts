@@ -1,11 +1,11 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Exchange } from "../exchange.ts";
 import { send } from "../reply.ts";
-import { answerInTime } from "../slow-answer.ts";
+import { respondWithKeepAlive } from "../slow-answer.ts";
 import { type XmlFields, xmlDeclaration, xmlDocument } from "./xml.ts";
 
 /** Which request an answer is for, as SDKs look for it. */
-export function requestIdField({ response }: Pick<Exchange, "response">): OutgoingHttpHeaders {
+export function requestIdHeader({ response }: Pick<Exchange, "response">): OutgoingHttpHeaders {
   return { "x-amz-request-id": response.locals.requestId };
 }
 
@@ -19,29 +19,29 @@ export function sendXml(exchange: Exchange, root: string, fields: XmlFields, hea
 export function sendXmlBytes(exchange: Exchange, body: Uint8Array, headers: OutgoingHttpHeaders = {}): void {
   send(exchange, {
     status: 200,
-    headers: { "Content-Type": "application/xml", ...requestIdField(exchange), ...headers },
+    headers: { "Content-Type": "application/xml", ...requestIdHeader(exchange), ...headers },
     body,
   });
 }
 
 /** Answers without a body. */
-export function sendNothing(exchange: Exchange, status: number, headers: OutgoingHttpHeaders = {}): void {
+export function sendEmpty(exchange: Exchange, status: number, headers: OutgoingHttpHeaders = {}): void {
   const length = status === 204 || status === 304 ? {} : { "Content-Length": 0 };
-  send(exchange, { status, headers: { ...requestIdField(exchange), ...headers, ...length }, body: undefined });
+  send(exchange, { status, headers: { ...requestIdHeader(exchange), ...headers, ...length }, body: undefined });
 }
 
 /** Answers with the document that `work` comes to, however long that takes. @throws what `work` fails with */
-export function sendXmlInTime(
+export function sendXmlWithKeepAlive(
   exchange: Exchange,
   root: string,
   work: Promise<XmlFields>,
-  longestBytes?: number,
+  maxBytes?: number,
 ): Promise<void> {
-  return answerInTime(exchange, work, {
-    headers: { "Content-Type": "application/xml", ...requestIdField(exchange) },
-    opening: xmlDeclaration,
-    write: (fields) => xmlDocument(root, fields),
+  return respondWithKeepAlive(exchange, work, {
+    headers: { "Content-Type": "application/xml", ...requestIdHeader(exchange) },
+    preamble: xmlDeclaration,
+    serialize: (fields) => xmlDocument(root, fields),
     send: (fields) => sendXml(exchange, root, fields),
-    ...(longestBytes === undefined ? {} : { longestBytes }),
+    ...(maxBytes === undefined ? {} : { maxBytes }),
   });
 }

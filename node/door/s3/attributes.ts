@@ -1,38 +1,38 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import { givenType } from "../../base/media-type.ts";
+import { explicitMediaType } from "../../base/media-type.ts";
 import type { S3Settings } from "../../base/settings.ts";
 import type { Checksum, FileAttributes } from "../../catalog/attributes.ts";
-import type { FileTerms } from "../../catalog/file-terms.ts";
+import type { FileMetadata } from "../../catalog/file-terms.ts";
 import { maxAttributeLength, maxContentTypeLength } from "../../catalog/limits.ts";
-import { keptFields } from "../file-facts.ts";
-import { termsInFields, unicodeOf } from "../file-terms.ts";
-import { checksumField } from "./checksums.ts";
+import { storedHeaders } from "../file-facts.ts";
+import { decodeHeaderValue, metadataFromHeaders } from "../file-terms.ts";
+import { checksumHeader } from "./checksums.ts";
 import { S3Error } from "./errors.ts";
-import { lockIn } from "./object-lock.ts";
+import { parseLockHeaders } from "./object-lock.ts";
 
 const maxMetadataBytes = 2048;
 const maxTags = 10;
 const maxBucketTags = 50;
 const metadataPrefix = "x-amz-meta-";
 /** What the name of a header field is made of (RFC 9110 §5.6.2); forms and links can bring other names. */
-const token = /^[\w!#$%&'*+.^`|~-]*$/;
+const headerNamePattern = /^[\w!#$%&'*+.^`|~-]*$/;
 
-const kept = Object.entries(keptFields) as [keyof typeof keptFields, string][];
+const stored = Object.entries(storedHeaders) as [keyof typeof storedHeaders, string][];
 
 /**
  * Header fields out of a form or a query, as if they had come as such: each byte of their UTF-8 is a character.
  * @throws {S3Error} `InvalidArgument`: no header field can have such a text.
  */
-export function fieldsFrom(
-  given: Iterable<readonly [name: string, value: string]>,
+export function toHeaders(
+  pairs: Iterable<readonly [name: string, value: string]>,
   names: Pick<RegExp, "test">,
 ): Readonly<Record<string, string>> {
-  const fields = [...given].filter(([name]) => names.test(name));
-  return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), fieldFrom(name, value)]));
+  const fields = [...pairs].filter(([name]) => names.test(name));
+  return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), toHeaderValue(name, value)]));
 }
 
 /** The same for one of them. @throws likewise */
-export function fieldFrom(name: string, value: string): string {
+export function toHeaderValue(name: string, value: string): string {
   if (/[^\t\x20-\x7e\x80-\u{10ffff}]/u.test(value))
     throw new S3Error("InvalidArgument", `${name} has characters that no header field takes`);
   return Buffer.from(value).toString("latin1");
@@ -42,56 +42,56 @@ export function fieldFrom(name: string, value: string): string {
  * What a request says of its object.
  * @throws {S3Error} `MetadataTooLarge`, `InvalidTag`, `InvalidStorageClass`, `InvalidArgument`, `InvalidRequest`
  */
-export function objectTerms(headers: IncomingHttpHeaders, settings: S3Settings): FileTerms {
+export function parseObjectMetadata(headers: IncomingHttpHeaders, settings: S3Settings): FileMetadata {
   const { replicas = replicasOfClass(String(headers["x-amz-storage-class"] ?? ""), settings), attributes } =
-    termsInFields(headers);
-  const contentType = givenType(headers["content-type"]) ?? "binary/octet-stream";
-  refuseLonger("Content-Type", contentType, maxContentTypeLength);
-  return { replicas, contentType, attributes: { ...attributes, ...attributesIn(headers) } };
+    metadataFromHeaders(headers);
+  const contentType = explicitMediaType(headers["content-type"]) ?? "binary/octet-stream";
+  requireMaxLength("Content-Type", contentType, maxContentTypeLength);
+  return { replicas, contentType, attributes: { ...attributes, ...parseAttributes(headers) } };
 }
 
-function attributesIn(headers: IncomingHttpHeaders): FileAttributes {
-  const fields = kept.flatMap(([name, field]) => {
+function parseAttributes(headers: IncomingHttpHeaders): FileAttributes {
+  const fields = stored.flatMap(([name, field]) => {
     const value = headers[field.toLowerCase()];
-    const text = name === "contentEncoding" ? codingOf(String(value ?? "")) : value;
+    const text = name === "contentEncoding" ? stripAwsChunked(String(value ?? "")) : value;
     if (text === undefined) return [];
-    refuseLonger(field, String(text), maxAttributeLength);
+    requireMaxLength(field, String(text), maxAttributeLength);
     return [[name, text] as const];
   });
-  const metadata = metadataIn(headers);
+  const metadata = parseUserMetadata(headers);
   const tags = headers["x-amz-tagging"];
   return {
     ...Object.fromEntries(fields),
     ...(metadata === undefined ? {} : { metadata }),
     ...(headers["x-amz-acl"] === "public-read" ? { isPublic: true } : {}),
-    ...lockIn(headers),
-    ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(unicodeOf(tags))]) } : {}),
+    ...parseLockHeaders(headers),
+    ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(decodeHeaderValue(tags))]) } : {}),
   };
 }
 
 /** The log would refuse it too, but only after all bytes were sent. */
-function refuseLonger(field: string, text: string, mostBytes: number): void {
-  if (text.length > mostBytes) throw new S3Error("InvalidRequest", `${field} may have ${mostBytes} bytes at most`);
+function requireMaxLength(field: string, text: string, maxBytes: number): void {
+  if (text.length > maxBytes) throw new S3Error("InvalidRequest", `${field} may have ${maxBytes} bytes at most`);
 }
 
 /** `aws-chunked` says how the request was sent, and nothing of the object. */
-function codingOf(field: string): string | undefined {
+function stripAwsChunked(field: string): string | undefined {
   if (!/aws-chunked/i.test(field)) return field || undefined;
   const codings = field.split(",").map((coding) => coding.trim());
   return codings.filter((coding) => coding !== "" && coding.toLowerCase() !== "aws-chunked").join(", ") || undefined;
 }
 
-function metadataIn(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
+function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
   const fields = Object.entries(headers).flatMap(([name, value]) =>
     name.startsWith(metadataPrefix) && typeof value === "string"
       ? [[name.slice(metadataPrefix.length), value] as const]
       : [],
   );
-  const odd = fields.find(([name]) => !token.test(name));
-  if (odd !== undefined)
+  const invalid = fields.find(([name]) => !headerNamePattern.test(name));
+  if (invalid !== undefined)
     throw new S3Error(
       "InvalidArgument",
-      `${metadataPrefix}${odd[0]} has characters that no name of a header field takes`,
+      `${metadataPrefix}${invalid[0]} has characters that no name of a header field takes`,
     );
   const sizeBytes = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
   if (sizeBytes > maxMetadataBytes)
@@ -105,10 +105,10 @@ function metadataIn(headers: IncomingHttpHeaders): Readonly<Record<string, strin
 /** @throws {S3Error} `InvalidTag` */
 export function checkTags(
   tags: readonly (readonly [name: string, value: string])[],
-  of: "object" | "bucket" = "object",
+  target: "object" | "bucket" = "object",
 ): Readonly<Record<string, string>> {
-  const most = of === "object" ? maxTags : maxBucketTags;
-  if (tags.length > most) throw new S3Error("InvalidTag", `there may be ${most} tags for each ${of} at most`);
+  const max = target === "object" ? maxTags : maxBucketTags;
+  if (tags.length > max) throw new S3Error("InvalidTag", `there may be ${max} tags for each ${target} at most`);
   if (new Set(tags.map(([name]) => name)).size !== tags.length)
     throw new S3Error("InvalidTag", "Cannot provide multiple Tags with the same key");
   for (const [name, value] of tags)
@@ -117,8 +117,8 @@ export function checkTags(
   return Object.fromEntries(tags);
 }
 
-/** Puts them, as `attributesIn` read them, into the answer to a reader; `checksum` is that of the bytes that it gets. */
-export function addAttributes(
+/** Puts them, as `parseAttributes` read them, into the answer to a reader; `checksum` is that of the bytes that it gets. */
+export function addAttributeHeaders(
   headers: OutgoingHttpHeaders,
   attributes: FileAttributes,
   checksum: Checksum | undefined,
@@ -127,22 +127,22 @@ export function addAttributes(
   let missingCount = 0;
   // Former releases kept any name; S3 counts those that it cannot send.
   for (const name in metadata)
-    if (token.test(name)) headers[metadataPrefix + name] = metadata[name];
+    if (headerNamePattern.test(name)) headers[metadataPrefix + name] = metadata[name];
     else headers["x-amz-missing-meta"] = ++missingCount;
   const tagCount = Object.keys(tags).length;
   if (tagCount > 0) headers["x-amz-tagging-count"] = tagCount;
   if (checksum === undefined) return;
-  headers[checksumField(checksum.algorithm)] = checksum.value;
+  headers[checksumHeader(checksum.algorithm)] = checksum.value;
   headers["x-amz-checksum-type"] = checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE";
 }
 
 /** The count that a class asks for; undefined: the usual one. @throws {S3Error} `InvalidStorageClass` */
 export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
   if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
-  return name === "" || name === "STANDARD" ? undefined : countOf(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
+  return name === "" || name === "STANDARD" ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
 }
 
-function countOf(text: string): number {
+function parseReplicaCount(text: string): number {
   if (/^\d{1,3}$/.test(text)) return Number(text);
   const message =
     "The storage class you specified is not valid: STANDARD or REPLICAS_<n> says how many replicas there are";

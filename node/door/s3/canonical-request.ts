@@ -21,8 +21,8 @@ const unsignedParameter = "X-Amz-Signature";
  * keys have them. Only the writing of each character is made uniform, as clients differ in what they escape.
  */
 export function canonicalRequest({ method, target, rawHeaders, signedHeaders, payload }: CanonicalParts): string {
-  const fields = fieldsOf(rawHeaders);
-  let text = `${method}\n${uniform(target.path, isPathCharacter)}\n${canonicalQuery(target.query)}\n`;
+  const fields = canonicalHeaders(rawHeaders);
+  let text = `${method}\n${normalizeEscapes(target.path, isPathCharacter)}\n${canonicalQuery(target.query)}\n`;
   for (const name of signedHeaders) text += `${name}:${fields.get(name) ?? ""}\n`;
   return `${text}\n${signedHeaders.join(";")}\n${payload}`;
 }
@@ -32,13 +32,13 @@ export function sha256Hex(text: string | Uint8Array): string {
 }
 
 /** The values of each field, by its name in lower case, in their order and without superfluous blanks. */
-function fieldsOf(rawHeaders: readonly string[]): ReadonlyMap<string, string> {
+function canonicalHeaders(rawHeaders: readonly string[]): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
-  for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
-    const name = (rawHeaders[at] ?? "").toLowerCase();
-    const value = (rawHeaders[at + 1] ?? "").trim().replace(/ {2,}/g, " ");
-    const known = fields.get(name);
-    fields.set(name, known === undefined ? value : `${known},${value}`);
+  for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
+    const name = (rawHeaders[index] ?? "").toLowerCase();
+    const value = (rawHeaders[index + 1] ?? "").trim().replace(/ {2,}/g, " ");
+    const previous = fields.get(name);
+    fields.set(name, previous === undefined ? value : `${previous},${value}`);
   }
   return fields;
 }
@@ -49,16 +49,19 @@ function canonicalQuery(query: string): string {
     if (pair === "") return [];
     const equals = pair.indexOf("=");
     const [name, value] = equals === -1 ? [pair, ""] : [pair.slice(0, equals), pair.slice(equals + 1)];
-    const canonical = { name: uniform(spaced(name), isUnreserved), value: uniform(spaced(value), isUnreserved) };
+    const canonical = {
+      name: normalizeEscapes(escapePlusAsSpace(name), isUnreserved),
+      value: normalizeEscapes(escapePlusAsSpace(value), isUnreserved),
+    };
     return canonical.name === unsignedParameter ? [] : [canonical];
   });
-  const byText = (one: string, other: string) => (one < other ? -1 : one > other ? 1 : 0);
-  pairs.sort((one, other) => byText(one.name, other.name) || byText(one.value, other.value));
+  const compareText = (one: string, other: string) => (one < other ? -1 : one > other ? 1 : 0);
+  pairs.sort((one, other) => compareText(one.name, other.name) || compareText(one.value, other.value));
   return pairs.map(({ name, value }) => `${name}=${value}`).join("&");
 }
 
 /** Forms send a space as `+`; a plus itself is always escaped in a query. */
-function spaced(text: string): string {
+function escapePlusAsSpace(text: string): string {
   return text.replaceAll("+", "%20");
 }
 
@@ -67,10 +70,10 @@ const isUnreserved = (character: string): boolean => unreserved.test(character);
 const isPathCharacter = (character: string): boolean => character === "/" || isUnreserved(character);
 
 /** Escapes what signature version 4 wants escaped, and nothing else; what was escaped and need not be, `%2F` apart, is written plainly. */
-function uniform(text: string, isPlain: (character: string) => boolean): string {
+function normalizeEscapes(text: string, isPlain: (character: string) => boolean): string {
   if (/^[A-Za-z0-9._~/-]*$/.test(text) && (isPlain("/") || !text.includes("/"))) return text;
-  return text.replace(/%([0-9a-fA-F]{2})|[^%]|%/g, (written, digits: string | undefined) => {
-    if (digits === undefined) return isPlain(written) ? written : escapeCharacter(written);
+  return text.replace(/%([0-9a-fA-F]{2})|[^%]|%/g, (match, digits: string | undefined) => {
+    if (digits === undefined) return isPlain(match) ? match : escapeCharacter(match);
     const character = String.fromCharCode(Number.parseInt(digits, 16));
     return isUnreserved(character) ? character : `%${digits.toUpperCase()}`;
   });

@@ -3,7 +3,7 @@ import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../ca
 import { maxAttributeLength } from "../../catalog/limits.ts";
 import { S3Error } from "./errors.ts";
 
-export { type RunningChecksum, startChecksum } from "../../base/digests.ts";
+export { createChecksum, type RunningChecksum } from "../../base/digests.ts";
 
 export type ChecksumAlgorithm = Checksum["algorithm"];
 
@@ -18,7 +18,7 @@ const digestBytes: Readonly<Record<ChecksumAlgorithm, number>> = {
 };
 
 /** That of all bytes that went through `running`. */
-export function checksumOfBytes(algorithm: ChecksumAlgorithm, running: RunningChecksum): Checksum {
+export function fullObjectChecksum(algorithm: ChecksumAlgorithm, running: RunningChecksum): Checksum {
   return { algorithm, value: running.digest().toString("base64"), of: "bytes" };
 }
 
@@ -38,7 +38,7 @@ export function partChecksum({ checksum, partChecksums }: FileAttributes, part: 
 }
 
 /** The header field that carries it. */
-export function checksumField(algorithm: ChecksumAlgorithm): string {
+export function checksumHeader(algorithm: ChecksumAlgorithm): string {
   return `x-amz-checksum-${algorithm}`;
 }
 
@@ -57,7 +57,7 @@ export function checksumElements(checksum: Checksum | undefined): Readonly<Recor
 /** @throws {S3Error} `BadDigest`: it is not the Base64 of as many bytes as such a checksum has. */
 export function parseDigest(algorithm: ChecksumAlgorithm, text: string): string {
   if (isDigest(algorithm, text)) return text;
-  throw new S3Error("BadDigest", `Value for ${checksumField(algorithm)} header is invalid.`);
+  throw new S3Error("BadDigest", `Value for ${checksumHeader(algorithm)} header is invalid.`);
 }
 
 /** `Content-MD5`. @throws {S3Error} `InvalidDigest` */

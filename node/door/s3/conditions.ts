@@ -2,12 +2,12 @@ import type { IncomingHttpHeaders } from "node:http";
 import { modifiedAtOf } from "../../catalog/file-changes.ts";
 import { fileTag, recordTag } from "../../catalog/preconditions.ts";
 import type { FileRecord, Preconditions } from "../../catalog/types.ts";
-import { evaluateRead, pinnedByDate, wholeSecondMs } from "../conditions.ts";
+import { evaluateReadConditions, floorToSecondMs, resolveUnmodifiedSince } from "../conditions.ts";
 import { parseIfMatch, parsePreconditions } from "../headers/entity-tags.ts";
-import { conditionFailed, S3Error } from "./errors.ts";
+import { preconditionFailedMessage, S3Error } from "./errors.ts";
 import { fileNameOf, type S3Exchange, type S3Options } from "./exchange.ts";
-import { isLaterAttempt } from "./invocation.ts";
-import { tagOf } from "./object-facts.ts";
+import { isSdkRetry } from "./invocation.ts";
+import { etagOf } from "./object-facts.ts";
 
 /** Some clients leave the quotes out. */
 function quoted(value: string | undefined): string | undefined {
@@ -24,9 +24,14 @@ function withQuotes(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 }
 
 /** Whether a reader gets the object. @throws {S3Error} `PreconditionFailed`, `NotModified` */
-export function checkRead(headers: IncomingHttpHeaders, record: FileRecord, changedMs: number, nowMs: number): void {
-  const validators = { tags: tagsOf(record), changedMs, modifiedMs: wholeSecondMs(changedMs) };
-  switch (evaluateRead(withQuotes(headers), validators, nowMs)) {
+export function checkReadConditions(
+  headers: IncomingHttpHeaders,
+  record: FileRecord,
+  changedMs: number,
+  nowMs: number,
+): void {
+  const validators = { tags: etagsOf(record), changedMs, modifiedMs: floorToSecondMs(changedMs) };
+  switch (evaluateReadConditions(withQuotes(headers), validators, nowMs)) {
     case "send":
       return;
     case "not-modified":
@@ -37,8 +42,8 @@ export function checkRead(headers: IncomingHttpHeaders, record: FileRecord, chan
 }
 
 /** Either tag stands for the object: S3's, and that of the other door. */
-export function tagsOf(record: FileRecord): readonly string[] {
-  return [`"${tagOf(record)}"`, fileTag(record.blob.sha256)];
+export function etagsOf(record: FileRecord): readonly string[] {
+  return [`"${etagOf(record)}"`, fileTag(record.blob.sha256)];
 }
 
 /**
@@ -50,12 +55,12 @@ export async function writeConditions(
   exchange: S3Exchange,
   headers = exchange.request.headers,
 ): Promise<Preconditions> {
-  const pinned = await pinnedByDate(options, withQuotes(headers), {
+  const pinned = await resolveUnmodifiedSince(options, withQuotes(headers), {
     grant: exchange.grant,
     name: fileNameOf(exchange),
     tagOf: ({ blob }) => fileTag(blob.sha256),
     changedMs: modifiedAtOf,
-    mayBeRepeated: isLaterAttempt(exchange),
+    mayBeRetry: isSdkRetry(exchange),
   });
   return parsePreconditions(pinned);
 }
@@ -66,18 +71,18 @@ export async function writeConditions(
  */
 export function editConditions(headers: IncomingHttpHeaders, record: FileRecord, nowMs: number): Preconditions {
   const names = Object.keys(headers);
-  const isBound = names.some((name) =>
+  const isConditional = names.some((name) =>
     /^(?:x-amz-copy-source-)?if-(?:none-)?match$|if-(?:un)?modified-since$/.test(name),
   );
   try {
-    checkRead({ ...headers, "if-modified-since": undefined }, record, modifiedAtOf(record), nowMs);
+    checkReadConditions({ ...headers, "if-modified-since": undefined }, record, modifiedAtOf(record), nowMs);
   } catch (error) {
     if (error instanceof S3Error && error.code === "NotModified") throw preconditionFailed("If-None-Match");
     throw error;
   }
-  return { ifMatch: isBound ? parseIfMatch(recordTag(record.version)) : undefined, ifNoneMatch: undefined };
+  return { ifMatch: isConditional ? parseIfMatch(recordTag(record.version)) : undefined, ifNoneMatch: undefined };
 }
 
 export function preconditionFailed(condition: string): S3Error {
-  return new S3Error("PreconditionFailed", conditionFailed, { Condition: condition });
+  return new S3Error("PreconditionFailed", preconditionFailedMessage, { Condition: condition });
 }

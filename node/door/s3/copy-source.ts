@@ -1,10 +1,10 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { percentDecode } from "../target.ts";
 import { S3Error } from "./errors.ts";
-import { type S3Exchange, type S3Options, soughtNameOf } from "./exchange.ts";
-import { unlessMissing, versionIn } from "./object-version.ts";
+import { lookupNameOf, type S3Exchange, type S3Options } from "./exchange.ts";
+import { ignoreNotFound, requireVersionId } from "./object-version.ts";
 
-const versionMark = "?versionId=";
+const versionIdSeparator = "?versionId=";
 
 interface CopySource {
   readonly bucket: string;
@@ -17,8 +17,8 @@ interface CopySource {
  * either, so the reading that names an existing object counts.
  * @throws {S3Error} `InvalidArgument`: the field is malformed, or both readings name an object
  */
-export async function copySourceOf(options: S3Options, exchange: S3Exchange): Promise<CopySource> {
-  const [path = "", versionId] = String(exchange.request.headers["x-amz-copy-source"]).split(versionMark);
+export async function resolveCopySource(options: S3Options, exchange: S3Exchange): Promise<CopySource> {
+  const [path = "", versionId] = String(exchange.request.headers["x-amz-copy-source"]).split(versionIdSeparator);
   const withPlus = parseSource(path, versionId);
   // A program that writes a space in another way does not mean one by `+`.
   if (!path.includes("+") || / |%20/.test(path)) return withPlus;
@@ -34,8 +34,8 @@ export async function copySourceOf(options: S3Options, exchange: S3Exchange): Pr
 }
 
 /** Whether the source of a copy is a version with a given id. */
-export function namesVersion(headers: IncomingHttpHeaders): boolean {
-  return String(headers["x-amz-copy-source"]).includes(versionMark);
+export function hasSourceVersionId(headers: IncomingHttpHeaders): boolean {
+  return String(headers["x-amz-copy-source"]).includes(versionIdSeparator);
 }
 
 function parseSource(path: string, versionId: string | undefined): CopySource {
@@ -46,12 +46,12 @@ function parseSource(path: string, versionId: string | undefined): CopySource {
   return { bucket: source.slice(0, slash), key: source.slice(slash + 1), versionId };
 }
 
-async function exists({ depot }: S3Options, { grant }: S3Exchange, source: CopySource): Promise<boolean> {
+async function exists({ service }: S3Options, { grant }: S3Exchange, source: CopySource): Promise<boolean> {
   const { versionId } = source;
-  const record = await unlessMissing(async () =>
+  const record = await ignoreNotFound(async () =>
     versionId === undefined
-      ? await depot.record(grant, soughtNameOf(source))
-      : await depot.versions.s3.find(grant, soughtNameOf(source), versionIn(versionId)),
+      ? await service.record(grant, lookupNameOf(source))
+      : await service.versions.s3.find(grant, lookupNameOf(source), requireVersionId(versionId)),
   );
   return record !== undefined;
 }

@@ -1,12 +1,12 @@
 import type { IncomingMessage } from "node:http";
-import type { Reply } from "../exchange.ts";
+import type { ApiResponse } from "../exchange.ts";
 import { varyBy } from "../reply.ts";
 
 /**
  * Pages of every origin may ask: what lets them in is a signature, which no browser adds by itself. So there is nothing here that a foreign page
  * could do in somebody's name.
  */
-export function describeToPages({ headers }: IncomingMessage, response: Reply): void {
+export function setCorsHeaders({ headers }: IncomingMessage, response: ApiResponse): void {
   // What a picture's element got, no script could read later.
   if (headers.origin === undefined) return varyBy(response, "Origin");
   response.setHeader("Access-Control-Allow-Origin", "*");

@@ -1,8 +1,8 @@
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
-import { onlyAdds } from "../../depot/allowed.ts";
+import { addOnlyMessage } from "../../depot/allowed.ts";
 
 /** S3's codes that this door answers with. SDKs try again what has a status of 500 and above. */
-const statuses = {
+const statusByCode = {
   AccessControlListNotSupported: 400,
   AccessDenied: 403,
   AuthorizationHeaderMalformed: 400,
@@ -67,7 +67,7 @@ const statuses = {
   XAmzContentSHA256Mismatch: 400,
 } as const;
 
-export type S3Code = keyof typeof statuses;
+export type S3Code = keyof typeof statusByCode;
 
 /** A request that is refused in S3's words. */
 export class S3Error extends Error {
@@ -83,16 +83,16 @@ export class S3Error extends Error {
   }
 
   get status(): number {
-    return statuses[this.code];
+    return statusByCode[this.code];
   }
 
   /** For a body that is read by the depot: to it, one that is not what it should be is an expected failure. */
-  toDepot(): DepositoError {
+  toServiceError(): DepositoError {
     return new DepositoError("digest-mismatch", this.message, { cause: this });
   }
 }
 
-export const conditionFailed = "At least one of the pre-conditions you specified did not hold";
+export const preconditionFailedMessage = "At least one of the pre-conditions you specified did not hold";
 
 export function noSuchVersion(): S3Error {
   return new S3Error("NoSuchVersion", "The specified version does not exist.");
@@ -105,7 +105,7 @@ export function invalidBucketName(bucket: string): S3Error {
 }
 
 /** What the depot refuses, in S3's words. What may pass is 503, so that SDKs ask again. */
-const codes: Partial<Record<ErrorCode, S3Code>> = {
+const s3CodeByErrorCode: Partial<Record<ErrorCode, S3Code>> = {
   "invalid-name": "InvalidArgument",
   "invalid-header": "InvalidArgument",
   "invalid-query": "InvalidArgument",
@@ -143,9 +143,9 @@ export function toS3Error(error: unknown): S3Error | undefined {
   // What was wrong with a body came to the depot as an error of its own kind.
   if (error instanceof DepositoError && error.cause instanceof S3Error) return error.cause;
   if (!(error instanceof DepositoError)) return undefined;
-  const code = codes[error.code];
+  const code = s3CodeByErrorCode[error.code];
   // The depot's own words name the tag of the other door.
-  const isCondition = code === "PreconditionFailed" && error.message !== onlyAdds;
-  const message = isCondition ? conditionFailed : error.message;
+  const isCondition = code === "PreconditionFailed" && error.message !== addOnlyMessage;
+  const message = isCondition ? preconditionFailedMessage : error.message;
   return code === undefined ? undefined : new S3Error(code, message);
 }

@@ -1,22 +1,22 @@
-import type { Chance } from "../../base/chance.ts";
+import type { RandomSource } from "../../base/chance.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { S3Settings } from "../../base/settings.ts";
 import { type FileName, parseFileName } from "../../catalog/names.ts";
 import type { Grant } from "../../depot/grant.ts";
 import { fileNotFound } from "../../depot/record.ts";
-import type { Asked } from "../../depot/types.ts";
-import { clientOf } from "../asked.ts";
+import type { RequestContext } from "../../depot/types.ts";
+import { connectionStateOf } from "../asked.ts";
 import type { ApiOptions } from "../context.ts";
 import type { Exchange } from "../exchange.ts";
 import type { HttpMetrics } from "../http-metrics.ts";
-import type { WaitingLine } from "../waiting-line.ts";
+import type { RequestQueue } from "../waiting-line.ts";
 import { S3Error } from "./errors.ts";
 import type { SigningKey } from "./signature.ts";
 
 /** What the operations work with. */
 export interface S3Options extends ApiOptions {
-  readonly chance: Chance;
-  readonly requests: HttpMetrics;
+  readonly random: RandomSource;
+  readonly httpMetrics: HttpMetrics;
   /** For objects that come without a class of their own. */
   readonly defaultReplicas: number;
   readonly settings: S3Settings;
@@ -35,20 +35,20 @@ export interface S3Exchange extends Exchange {
   /** What the signature says of the body. */
   readonly payload: string;
   /** Where it waits for the memory that a long document or answer takes. */
-  readonly long: WaitingLine;
+  readonly largeRequests: RequestQueue;
 }
 
 export type Operation = (options: S3Options, exchange: S3Exchange) => Promise<void>;
 
 /** The bucket that has every file of a client, by its whole name. */
-export const wholeDepot = "all-files";
+export const allFilesBucket = "all-files";
 
 /** How a request asks for a change: a client that has left gets none, nor one that signed with a secret that was replaced meanwhile. */
-export function askedBy({
+export function requestContextOf({
   grant,
   response,
-}: Pick<S3Exchange, "grant" | "response">): Pick<Asked, "hasLeft" | "whenLeft" | "hasSent" | "grant"> {
-  return { ...clientOf(response), grant };
+}: Pick<S3Exchange, "grant" | "response">): Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes" | "grant"> {
+  return { ...connectionStateOf(response), grant };
 }
 
 /** @throws {S3Error} `AccessDenied`: the request wants the bucket of another client */
@@ -60,7 +60,7 @@ export function requireOwner({ headers }: S3Exchange["request"], { clientId }: G
 
 /** What the names of a bucket's files begin with. */
 export function prefixOf(bucket: string): string {
-  return bucket === wholeDepot ? "" : `${bucket}/`;
+  return bucket === allFilesBucket ? "" : `${bucket}/`;
 }
 
 const maxKeyBytes = 1024;
@@ -73,50 +73,54 @@ export function fileNameOf({ bucket, key }: { readonly bucket: string; readonly 
 }
 
 /** The same of an object that is looked for. @throws {DepositoError} `file-not-found`: no object can have such a name */
-export function soughtNameOf(of: Parameters<typeof fileNameOf>[0]): FileName {
+export function lookupNameOf(object: Parameters<typeof fileNameOf>[0]): FileName {
   try {
-    return fileNameOf(of);
+    return fileNameOf(object);
   } catch (error) {
-    if (of.key === "") throw error;
+    if (object.key === "") throw error;
     throw fileNotFound();
   }
 }
 
 /** What to answer where a write was refused: S3 tells an `If-Match` of another object from one of none. */
-export async function refusalOf({ depot }: S3Options, exchange: S3Exchange, error: unknown): Promise<unknown> {
+export async function refineIfMatchError(
+  { service }: S3Options,
+  exchange: S3Exchange,
+  error: unknown,
+): Promise<unknown> {
   if (!hasCode(error, "precondition-failed") || exchange.request.headers["if-match"] === undefined) return error;
-  return await depot.record(exchange.grant, fileNameOf(exchange)).then(
+  return await service.record(exchange.grant, fileNameOf(exchange)).then(
     () => error,
     (missing: unknown) => (hasCode(missing, "file-not-found") ? missing : error),
   );
 }
 
-type BucketOf = Pick<S3Exchange, "grant" | "bucket">;
+type BucketRef = Pick<S3Exchange, "grant" | "bucket">;
 
 /** A file of each bucket that was looked for lately: while it is there, so is the bucket. Which file that is may be out of date. */
-const filesOfBuckets = new Map<string, FileName>();
-const mostKnownBuckets = 1000;
+const sampleFileCache = new Map<string, FileName>();
+const maxCachedBuckets = 1000;
 
 /** A bucket exists while it has a row or a file. */
-export async function bucketExists({ depot }: S3Options, { grant, bucket }: BucketOf): Promise<boolean> {
-  if (bucket === wholeDepot) return true;
+export async function bucketExists({ service }: S3Options, { grant, bucket }: BucketRef): Promise<boolean> {
+  if (bucket === allFilesBucket) return true;
   // What a key is made for is there, also while it is empty.
   if (grant.folder.startsWith(prefixOf(bucket))) return true;
   const prefix = prefixOf(bucket);
-  if (depot.buckets.isConfigured(grant, prefix)) return true;
-  const owned = `${grant.clientId} ${bucket}`;
-  const known = filesOfBuckets.get(owned);
-  if (known !== undefined && (await depot.record(grant, known).catch(() => undefined)) !== undefined) return true;
-  const { records } = await depot.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
+  if (service.buckets.isConfigured(grant, prefix)) return true;
+  const cacheKey = `${grant.clientId} ${bucket}`;
+  const cached = sampleFileCache.get(cacheKey);
+  if (cached !== undefined && (await service.record(grant, cached).catch(() => undefined)) !== undefined) return true;
+  const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
   const [first] = records;
-  if (filesOfBuckets.size >= mostKnownBuckets) filesOfBuckets.clear();
-  if (first === undefined) filesOfBuckets.delete(owned);
-  else filesOfBuckets.set(owned, first.name);
+  if (sampleFileCache.size >= maxCachedBuckets) sampleFileCache.clear();
+  if (first === undefined) sampleFileCache.delete(cacheKey);
+  else sampleFileCache.set(cacheKey, first.name);
   return first !== undefined;
 }
 
 /** @throws {S3Error} `NoSuchBucket` */
-export async function requireBucket(options: S3Options, of: BucketOf): Promise<void> {
-  if (await bucketExists(options, of)) return;
-  throw new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: of.bucket });
+export async function requireBucket(options: S3Options, ref: BucketRef): Promise<void> {
+  if (await bucketExists(options, ref)) return;
+  throw new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: ref.bucket });
 }

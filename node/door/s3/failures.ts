@@ -1,23 +1,23 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { InvariantError } from "../../base/invariant.ts";
-import { onlyAdds } from "../../depot/allowed.ts";
+import { addOnlyMessage } from "../../depot/allowed.ts";
 import type { Exchange } from "../exchange.ts";
-import type { DescribeRefusal } from "../parser-errors.ts";
+import type { FormatRawError } from "../parser-errors.ts";
 import { send } from "../reply.ts";
-import { requestIdField } from "./answer.ts";
+import { requestIdHeader } from "./answer.ts";
 import { S3Error, toS3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
-import { bodilessError } from "./minio.ts";
-import { plainDocument } from "./xml.ts";
+import { minioErrorHeaders } from "./minio.ts";
+import { xmlDocumentWithoutNamespace } from "./xml.ts";
 
 const xmlType = "application/xml";
 
 /** What is said of a request that could not be parsed. */
-export const describeRefusal: DescribeRefusal = (code, detail, requestId) => {
+export const describeRefusal: FormatRawError = (code, detail, requestId) => {
   const failure = toS3Error(new DepositoError(code, detail)) ?? internalError();
   const fields = { Code: failure.code, Message: failure.message, RequestId: requestId, HostId: requestId };
-  return { status: failure.status, mediaType: xmlType, body: plainDocument("Error", fields) };
+  return { status: failure.status, mediaType: xmlType, body: xmlDocumentWithoutNamespace("Error", fields) };
 };
 
 function internalError(): S3Error {
@@ -27,29 +27,29 @@ function internalError(): S3Error {
 /** The header field whose condition the log has refused; undefined for any other error. */
 function failedCondition(error: unknown, headers: IncomingHttpHeaders): string | undefined {
   if (!hasCode(error, "precondition-failed")) return undefined;
-  if (error.message === onlyAdds) return "If-None-Match";
-  const [named] = /^If-(?:None-)?Match/.exec(error.message) ?? [];
-  const wasSent = named !== undefined && named.toLowerCase() in headers;
+  if (error.message === addOnlyMessage) return "If-None-Match";
+  const [header] = /^If-(?:None-)?Match/.exec(error.message) ?? [];
+  const wasSent = header !== undefined && header.toLowerCase() in headers;
   // The log gets a date as one of the other two conditions.
-  return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : named;
+  return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : header;
 }
 
 /** Answers every error of a request in S3's words. */
-export function answerFailure(
+export function sendError(
   { logger, onFatal }: Pick<S3Options, "logger" | "onFatal">,
   exchange: Exchange,
   error: unknown,
 ): void {
   const { request, response, target } = exchange;
-  const known = toS3Error(error);
-  const failure = known ?? internalError();
+  const s3Error = toS3Error(error);
+  const failure = s3Error ?? internalError();
   const { requestId } = response.locals;
-  const isGone = hasCode(error, "upload-aborted");
-  if (known === undefined && !isGone)
+  const isClientGone = hasCode(error, "upload-aborted");
+  if (s3Error === undefined && !isClientGone)
     logger.error({ requestId, method: request.method, err: error }, "a request failed");
-  if (response.headersSent || isGone) {
+  if (response.headersSent || isClientGone) {
     // What was begun must not look finished, and a client that is gone needs no answer.
-    if (known !== undefined && !isGone)
+    if (s3Error !== undefined && !isClientGone)
       logger.warn({ requestId, method: request.method, err: error }, "an answer that had begun was broken off");
     response.destroy();
   } else {
@@ -61,11 +61,13 @@ export function answerFailure(
     send(exchange, {
       status: failure.status,
       headers: {
-        ...(hasBody ? { "Content-Type": xmlType } : bodilessError(failure)),
-        ...requestIdField(exchange),
+        ...(hasBody ? { "Content-Type": xmlType } : minioErrorHeaders(failure)),
+        ...requestIdHeader(exchange),
         ...retry,
       },
-      body: hasBody ? plainDocument("Error", { ...fields, RequestId: requestId, HostId: requestId }) : undefined,
+      body: hasBody
+        ? xmlDocumentWithoutNamespace("Error", { ...fields, RequestId: requestId, HostId: requestId })
+        : undefined,
     });
   }
   if (error instanceof InvariantError || hasCode(error, "storage-failed")) onFatal(error);

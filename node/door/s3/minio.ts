@@ -2,52 +2,52 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import type { FileAttributes } from "../../catalog/attributes.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 import type { Exchange } from "../exchange.ts";
-import { sendNothing } from "./answer.ts";
+import { sendEmpty } from "./answer.ts";
 import { S3Error, toS3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
-import { refusalOfSubresource } from "./operations/unmet-wishes.ts";
+import { unsupportedSubresource } from "./operations/unmet-wishes.ts";
 import { escapeXml } from "./xml.ts";
 
 // What programs that were made for MinIO ask besides S3.
 
-const probe = /^\/minio\/health\/(?:live|ready|cluster|cluster\/read)$/;
-const maintenance = "maintenance=true";
+const probePathPattern = /^\/minio\/health\/(?:live|ready|cluster|cluster\/read)$/;
+const maintenanceQuery = "maintenance=true";
 
 /**
  * Whether `mc ready`, `mc ping` or a load balancer asks how the node is. They never sign it, so no object can be meant: nobody gets one without
  * a signature.
  */
-export function isProbe({ request: { method, headers }, target: { path, query } }: Exchange): boolean {
-  const isPlain = headers.authorization === undefined && (query === "" || query === maintenance);
-  return isPlain && (method === "GET" || method === "HEAD") && probe.test(path);
+export function isHealthProbe({ request: { method, headers }, target: { path, query } }: Exchange): boolean {
+  const isPlain = headers.authorization === undefined && (query === "" || query === maintenanceQuery);
+  return isPlain && (method === "GET" || method === "HEAD") && probePathPattern.test(path);
 }
 
 /** 200: it is well; 412: the other nodes could not go on without this one, as was asked. */
-export async function answerProbe(
-  { depot, replication, self }: Pick<S3Options, "depot" | "replication" | "self">,
+export async function handleHealthProbe(
+  { service, replication, self }: Pick<S3Options, "service" | "replication" | "self">,
   exchange: Exchange,
 ): Promise<void> {
   const { path, query } = exchange.target;
-  if (path.endsWith("/live")) return sendNothing(exchange, 200);
+  if (path.endsWith("/live")) return sendEmpty(exchange, 200);
   const isReady = replication.readiness().ready;
-  if (path.endsWith("/ready")) return sendNothing(exchange, isReady ? 200 : 503);
-  const { nodes, leader } = await depot.clusterStatus();
+  if (path.endsWith("/ready")) return sendEmpty(exchange, isReady ? 200 : 503);
+  const { nodes, leader } = await service.clusterStatus();
   const voters = nodes.filter(({ membership }) => membership === "voter");
-  const needed = Math.floor(voters.length / 2) + 1;
+  const quorum = Math.floor(voters.length / 2) + 1;
   const up = voters.filter(({ state }) => state === "up");
   const others = up.filter(({ member }) => member.id !== self);
-  const isWell = isReady && leader !== undefined && up.length >= needed;
-  const status = !isWell ? 503 : query === maintenance && others.length < needed ? 412 : 200;
-  sendNothing(exchange, status, { "x-minio-write-quorum": needed });
+  const isHealthy = isReady && leader !== undefined && up.length >= quorum;
+  const status = !isHealthy ? 503 : query === maintenanceQuery && others.length < quorum ? 412 : 200;
+  sendEmpty(exchange, status, { "x-minio-write-quorum": quorum });
 }
 
 /** `mc watch` and `mc mirror --watch` want a stream of changes, of each kind that they name. @throws {S3Error} `NotImplemented` */
 export function refuseWatch({ target }: Exchange): void {
-  if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw refusalOfSubresource("GET ?events", "events");
+  if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw unsupportedSubresource("GET ?events", "events");
 }
 
 /** What to answer to `mc admin`, which asks a bucket that only MinIO has. */
-export function explainAdmin({ target }: Exchange, error: unknown): unknown {
+export function mapAdminApiError({ target }: Exchange, error: unknown): unknown {
   const { code } = toS3Error(error) ?? {};
   if (!target.path.startsWith("/minio/admin/") || (code !== "NoSuchBucket" && code !== "NotImplemented")) return error;
   return new S3Error(
@@ -57,7 +57,7 @@ export function explainAdmin({ target }: Exchange, error: unknown): unknown {
 }
 
 /** Programs of MinIO read here what stands in no body, as that of a HEAD. */
-export function bodilessError({ code, message }: S3Error): Readonly<Record<string, string>> {
+export function minioErrorHeaders({ code, message }: S3Error): Readonly<Record<string, string>> {
   return { "x-minio-error-code": code, "x-minio-error-desc": message.replace(/[^ -~]/g, "?") };
 }
 
@@ -69,7 +69,9 @@ export function listedMetadata({
   const { metadata = {}, tags = {} } = attributes;
   const fields = Object.entries(metadata)
     .filter(([name]) => /^[\w.-]+$/.test(name)) // others cannot name an element
-    .map(([name, value]) => [canonical(`x-amz-meta-${name}`), Buffer.from(value, "latin1").toString()] as const);
+    .map(
+      ([name, value]) => [canonicalHeaderName(`x-amz-meta-${name}`), Buffer.from(value, "latin1").toString()] as const,
+    );
   const elements = [["content-type", contentType] as const, ...fields]
     .map(([name, value]) => `<${name}>${escapeXml(value)}</${name}>`)
     .join("");
@@ -77,12 +79,12 @@ export function listedMetadata({
 }
 
 /** The tags of an object that is read to be copied to another server: `mc mirror --preserve` asks for them with a directive of MinIO's. */
-export function tagsToCopy(headers: IncomingHttpHeaders, { tags }: FileAttributes = {}): OutgoingHttpHeaders {
-  const isAsked = headers["x-amz-tagging-directive"] === "ACCESS" && tags !== undefined;
-  return isAsked ? { "x-amz-tagging": new URLSearchParams(tags).toString() } : {};
+export function taggingHeader(headers: IncomingHttpHeaders, { tags }: FileAttributes = {}): OutgoingHttpHeaders {
+  const isRequested = headers["x-amz-tagging-directive"] === "ACCESS" && tags !== undefined;
+  return isRequested ? { "x-amz-tagging": new URLSearchParams(tags).toString() } : {};
 }
 
 /** `X-Amz-Meta-Mtime`, as Go writes the names of header fields. */
-function canonical(name: string): string {
+function canonicalHeaderName(name: string): string {
   return name.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
 }

@@ -3,15 +3,15 @@ import { type DigestAlgorithm, type Digests, RunningDigests } from "../../base/d
 import { parseSha256, type Sha256 } from "../../base/ids.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
 import type { Body, DelegatedDigests } from "../../depot/file-requests.ts";
-import { type StatedDigest, statedDigests } from "../headers/repr-digest.ts";
-import { type ChecksumAlgorithm, checksumField, parseAlgorithm, parseContentMd5, parseDigest } from "./checksums.ts";
-import { decodeChunks, lookForFrame } from "./chunked-body.ts";
+import { type DeclaredDigest, declaredDigests } from "../headers/repr-digest.ts";
+import { type ChecksumAlgorithm, checksumHeader, parseAlgorithm, parseContentMd5, parseDigest } from "./checksums.ts";
+import { decodeChunks, detectChunkFraming } from "./chunked-body.ts";
 import { S3Error } from "./errors.ts";
-import { fieldText } from "./field-text.ts";
+import { headerValue } from "./field-text.ts";
 import { type SigningKey, unsignedPayload } from "./signature.ts";
 
 /** What the header fields of an upload say of its bytes. */
-interface Announced {
+interface DeclaredBody {
   /** The size without the chunks around it; undefined: it was not said. */
   readonly sizeBytes: number | undefined;
   readonly md5: string | undefined;
@@ -50,22 +50,22 @@ const framings: ReadonlyMap<string, Framing> = new Map([
  */
 export class ObjectBody implements Body {
   readonly #options: ObjectBodyOptions;
-  readonly #announced: Announced;
+  readonly #declared: DeclaredBody;
   readonly #algorithms: readonly DigestAlgorithm[];
   #isDelegated = false;
   #trailer: ReadonlyMap<string, string> = new Map();
-  #found: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
+  #computedAttributes: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
 
   /** @throws {S3Error} what the header fields say cannot be. */
   constructor(options: ObjectBodyOptions) {
     this.#options = options;
-    this.#announced = announcedBy(options);
-    const { algorithm } = this.#announced;
+    this.#declared = parseBodyHeaders(options);
+    const { algorithm } = this.#declared;
     this.#algorithms = algorithm === undefined ? ["md5"] : ["md5", algorithm];
   }
 
   get sizeBytes(): number | undefined {
-    return this.#announced.sizeBytes;
+    return this.#declared.sizeBytes;
   }
 
   /**
@@ -73,23 +73,23 @@ export class ObjectBody implements Body {
    * computes the same for every file.
    */
   get sha256(): Sha256 | undefined {
-    return this.#announced.sha256;
+    return this.#declared.sha256;
   }
 
   /** Of the checksum that comes with it, or is to be made; undefined: none. */
   get algorithm(): ChecksumAlgorithm | undefined {
-    return this.#announced.algorithm;
+    return this.#declared.algorithm;
   }
 
   /** What its object has of the bytes; known once all were read. */
-  get found(): Pick<FileAttributes, "s3Tag" | "checksum"> {
-    if (this.#found === undefined) throw new Error("the body was not read to its end");
-    return this.#found;
+  get computedAttributes(): Pick<FileAttributes, "s3Tag" | "checksum"> {
+    if (this.#computedAttributes === undefined) throw new Error("the body was not read to its end");
+    return this.#computedAttributes;
   }
 
-  takeArrived(): Uint8Array | undefined {
-    const isPlain = this.#announced.framing === undefined && !isCalledFramed(this.#options);
-    const bytes = isPlain ? this.#options.bytes.takeArrived?.() : undefined;
+  takeBuffered(): Uint8Array | undefined {
+    const isPlain = this.#declared.framing === undefined && !claimsAwsChunked(this.#options);
+    const bytes = isPlain ? this.#options.bytes.takeBuffered?.() : undefined;
     if (bytes === undefined) return undefined;
     const running = new RunningDigests(this.#algorithms);
     running.update(bytes);
@@ -106,22 +106,22 @@ export class ObjectBody implements Body {
     const running = this.#isDelegated ? undefined : new RunningDigests(this.#algorithms);
     try {
       let held: Uint8Array | undefined;
-      for await (const piece of this.#unwrapped()) {
-        running?.update(piece);
+      for await (const chunk of this.#decode()) {
+        running?.update(chunk);
         if (held !== undefined) yield held;
-        held = piece;
+        held = chunk;
       }
       if (running !== undefined) this.#verify(running.digests());
       if (held !== undefined) yield held;
     } catch (cause) {
-      throw cause instanceof S3Error ? cause.toDepot() : cause;
+      throw cause instanceof S3Error ? cause.toServiceError() : cause;
     }
   }
 
-  #unwrapped(): AsyncIterable<Uint8Array> {
+  #decode(): AsyncIterable<Uint8Array> {
     const { signing, bytes } = this.#options;
-    const { framing, sizeBytes: decodedBytes } = this.#announced;
-    if (framing === undefined) return isCalledFramed(this.#options) ? this.#unwrappedIfFramed() : bytes;
+    const { framing, sizeBytes: decodedBytes } = this.#declared;
+    if (framing === undefined) return claimsAwsChunked(this.#options) ? this.#decodeIfFramed() : bytes;
     const { isSigned, hasTrailer } = framing;
     if (isSigned && signing === undefined) throw new Error("signed chunks without a key");
     const onTrailer = this.#onTrailer;
@@ -133,37 +133,38 @@ export class ObjectBody implements Body {
   };
 
   /** Some programs frame a body and do not sign it so, others call one framed that is not: its first line shows it. */
-  async *#unwrappedIfFramed(): AsyncGenerator<Uint8Array, void, void> {
-    const { bytes, isFramed } = await lookForFrame(this.#options.bytes);
+  async *#decodeIfFramed(): AsyncGenerator<Uint8Array, void, void> {
+    const { bytes, isFramed } = await detectChunkFraming(this.#options.bytes);
     if (!isFramed) return yield* bytes;
-    if (this.#announced.sha256 !== undefined)
+    if (this.#declared.sha256 !== undefined)
       throw new S3Error("InvalidRequest", "x-amz-content-sha256 of a body in aws-chunked must be STREAMING-…");
-    const decodedBytes = this.#announced.sizeBytes;
+    const decodedBytes = this.#declared.sizeBytes;
     yield* decodeChunks({ bytes, signing: undefined, hasTrailer: true, decodedBytes, onTrailer: this.#onTrailer });
   }
 
   #verify(digests: Digests): void {
     try {
-      this.#found = this.#verified(digests);
+      this.#computedAttributes = this.#checkDigests(digests);
     } catch (cause) {
-      throw cause instanceof S3Error ? cause.toDepot() : cause;
+      throw cause instanceof S3Error ? cause.toServiceError() : cause;
     }
   }
 
-  #verified(digests: Digests) {
-    const { md5, algorithm, checksum } = this.#announced;
+  #checkDigests(digests: Digests) {
+    const { md5, algorithm, checksum } = this.#declared;
     const s3Tag = digests.md5 ?? "";
     if (md5 !== undefined && md5 !== base64Of(s3Tag)) throw badDigest("Content-MD5");
     if (algorithm === undefined) return { s3Tag };
-    const field = checksumField(algorithm);
+    const field = checksumHeader(algorithm);
     const value = base64Of(digests[algorithm] ?? "");
-    const given = checksum ?? this.#trailer.get(field);
-    if (given === undefined && this.#awaitsTrailer) throw new S3Error("InvalidRequest", `the trailer has no ${field}`);
-    if (given !== undefined && parseDigest(algorithm, given) !== value) throw badDigest(field);
+    const provided = checksum ?? this.#trailer.get(field);
+    if (provided === undefined && this.#expectsTrailer)
+      throw new S3Error("InvalidRequest", `the trailer has no ${field}`);
+    if (provided !== undefined && parseDigest(algorithm, provided) !== value) throw badDigest(field);
     return { s3Tag, checksum: { algorithm, value, of: "bytes" } as const };
   }
 
-  get #awaitsTrailer(): boolean {
+  get #expectsTrailer(): boolean {
     return this.#options.headers["x-amz-trailer"] !== undefined;
   }
 }
@@ -173,8 +174,8 @@ function base64Of(hex: string): string {
 }
 
 /** What else a request states of its body, frames included; `Content-MD5` is of the object alone. */
-export function digestsBeside(headers: IncomingHttpHeaders): readonly StatedDigest[] {
-  return statedDigests({ ...headers, "content-md5": undefined });
+export function extraDigests(headers: IncomingHttpHeaders): readonly DeclaredDigest[] {
+  return declaredDigests({ ...headers, "content-md5": undefined });
 }
 
 export function badDigest(field: string): S3Error {
@@ -182,12 +183,12 @@ export function badDigest(field: string): S3Error {
 }
 
 /** Whether header fields call the body framed (`aws-chunked`), whatever its signature says. */
-function isCalledFramed({ headers }: ObjectBodyOptions): boolean {
-  const codings = fieldText(headers["content-encoding"]) ?? "";
+function claimsAwsChunked({ headers }: ObjectBodyOptions): boolean {
+  const codings = headerValue(headers["content-encoding"]) ?? "";
   return /\baws-chunked\b/i.test(codings) || headers["x-amz-decoded-content-length"] !== undefined;
 }
 
-function announcedBy(options: ObjectBodyOptions): Announced {
+function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   const { headers, payload } = options;
   const framing = framings.get(payload);
   if (framing === undefined && payload.startsWith("STREAMING-"))
@@ -196,47 +197,47 @@ function announcedBy(options: ObjectBodyOptions): Announced {
   const sha256 = isSigned ? parseSha256(payload) : undefined;
   if (isSigned && sha256 === undefined)
     throw new S3Error("InvalidArgument", `x-amz-content-sha256 must be ${unsignedPayload}, or the sha256 of the body`);
-  const md5 = fieldText(headers["content-md5"]);
-  const mayBeFramed = framing !== undefined || isCalledFramed(options);
-  const sizeField = mayBeFramed ? "x-amz-decoded-content-length" : "content-length";
-  const size = fieldText(headers[sizeField]);
-  if (size !== undefined && !/^\d{1,15}$/.test(size)) throw new S3Error("InvalidArgument", `${sizeField} is no size`);
-  const mustBeSaid = mayBeFramed ? framing !== undefined : headers["transfer-encoding"] === undefined;
-  if (size === undefined && mustBeSaid)
-    throw new S3Error("MissingContentLength", `You must provide the ${sizeField} HTTP header.`);
+  const md5 = headerValue(headers["content-md5"]);
+  const mayBeFramed = framing !== undefined || claimsAwsChunked(options);
+  const sizeHeader = mayBeFramed ? "x-amz-decoded-content-length" : "content-length";
+  const size = headerValue(headers[sizeHeader]);
+  if (size !== undefined && !/^\d{1,15}$/.test(size)) throw new S3Error("InvalidArgument", `${sizeHeader} is no size`);
+  const isSizeRequired = mayBeFramed ? framing !== undefined : headers["transfer-encoding"] === undefined;
+  if (size === undefined && isSizeRequired)
+    throw new S3Error("MissingContentLength", `You must provide the ${sizeHeader} HTTP header.`);
   return {
     sizeBytes: size === undefined ? undefined : Number(size),
     md5: md5 === undefined ? undefined : parseContentMd5(md5),
-    ...checksumIn(headers),
+    ...parseChecksumHeaders(headers),
     sha256,
     framing,
   };
 }
 
-const checksumName = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
+const checksumHeaderPattern = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
 
 /**
  * One checksum may come in a field of its own, behind the bytes, or as no more than the wish that the node makes it.
  * @throws {S3Error} `InvalidRequest`: there are several, or one that is not made here and so would not be checked.
  */
-function checksumIn(headers: ObjectBodyOptions["headers"]): Pick<Announced, "checksum" | "algorithm"> {
-  const algorithm = statedAlgorithm(headers);
+function parseChecksumHeaders(headers: ObjectBodyOptions["headers"]): Pick<DeclaredBody, "checksum" | "algorithm"> {
+  const algorithm = declaredAlgorithm(headers);
   if (algorithm !== undefined)
-    return { algorithm, checksum: parseDigest(algorithm, fieldText(headers[checksumField(algorithm)]) ?? "") };
-  const trailer = fieldText(headers["x-amz-trailer"])
+    return { algorithm, checksum: parseDigest(algorithm, headerValue(headers[checksumHeader(algorithm)]) ?? "") };
+  const trailer = headerValue(headers["x-amz-trailer"])
     ?.toLowerCase()
     .split(",")
     .map((name) => name.trim().replace("x-amz-checksum-", ""));
   const wanted =
     trailer?.[0] ??
-    fieldText(headers["x-amz-checksum-algorithm"]) ??
-    fieldText(headers["x-amz-sdk-checksum-algorithm"]);
+    headerValue(headers["x-amz-checksum-algorithm"]) ??
+    headerValue(headers["x-amz-sdk-checksum-algorithm"]);
   return { algorithm: wanted === undefined ? undefined : parseAlgorithm(wanted), checksum: undefined };
 }
 
 /** That of the checksum in a header field of its own. @throws {S3Error} `InvalidRequest`, as above */
-export function statedAlgorithm(headers: ObjectBodyOptions["headers"]): ChecksumAlgorithm | undefined {
-  const [named, ...more] = Object.keys(headers).flatMap((name) => checksumName.exec(name)?.[1] ?? []);
+export function declaredAlgorithm(headers: ObjectBodyOptions["headers"]): ChecksumAlgorithm | undefined {
+  const [named, ...more] = Object.keys(headers).flatMap((name) => checksumHeaderPattern.exec(name)?.[1] ?? []);
   if (more.length > 0) throw new S3Error("InvalidRequest", "Expecting a single x-amz-checksum- header.");
   return named === undefined ? undefined : parseAlgorithm(named);
 }

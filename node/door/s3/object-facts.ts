@@ -1,14 +1,14 @@
-import type { FileTerms } from "../../catalog/file-terms.ts";
+import type { FileMetadata } from "../../catalog/file-terms.ts";
 import { s3Tag } from "../../catalog/preconditions.ts";
 import type { FileRecord } from "../../catalog/types.ts";
 
 /** The tag of an object as XML and header fields have it, without the quotes around it. */
-export function tagOf(record: Pick<FileRecord, "attributes" | "blob">): string {
+export function etagOf(record: Pick<FileRecord, "attributes" | "blob">): string {
   return s3Tag(record).slice(1, -1);
 }
 
 /** The class that says how many replicas an object has. */
-export function storageClassOf({ replicas }: Pick<FileTerms, "replicas">, defaultReplicas: number): string {
+export function storageClassOf({ replicas }: Pick<FileMetadata, "replicas">, defaultReplicas: number): string {
   return replicas === undefined || replicas === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
 }
 

@@ -3,9 +3,9 @@ import { invalidBucketName, S3Error } from "./errors.ts";
 import type { Operation, S3Exchange } from "./exchange.ts";
 import { completeUpload } from "./multipart/complete.ts";
 import { copyPart, getParts, putPart } from "./multipart/parts.ts";
-import { abortUpload, beginUpload, listUploads } from "./multipart/uploads.ts";
-import { allowLock } from "./object-lock.ts";
-import { allowPublic, getAcl, putAcl } from "./operations/acl.ts";
+import { abortUpload, createUpload, listUploads } from "./multipart/uploads.ts";
+import { checkLockHeaders } from "./object-lock.ts";
+import { getAcl, prepareObjectAcl, putAcl } from "./operations/acl.ts";
 import { deleteBucketCors, getBucketCors, putBucketCors } from "./operations/bucket-cors.ts";
 import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket-lifecycle.ts";
 import { getBucketLock, putBucketLock } from "./operations/bucket-lock.ts";
@@ -16,10 +16,10 @@ import { copyObject } from "./operations/copy-object.ts";
 import { createBucket } from "./operations/create-bucket.ts";
 import { deleteObject, deleteObjects } from "./operations/delete-objects.ts";
 import { getObject } from "./operations/get-object.ts";
-import { ownershipControls, publicAccessBlock, switchedOff } from "./operations/kept-setting.ts";
+import { fixedSettings, ownershipControls, publicAccessBlock } from "./operations/kept-setting.ts";
 import { listObjects, listObjectsV2 } from "./operations/list-objects.ts";
 import { listVersions } from "./operations/list-versions.ts";
-import { missing, nothingToRemove, unset } from "./operations/not-there.ts";
+import { deleteMissingSetting, getDefaultSetting, getMissingSetting } from "./operations/not-there.ts";
 import { getObjectAttributes } from "./operations/object-attributes.ts";
 import { putObject } from "./operations/put-object.ts";
 import { getLegalHold, getRetention, putLegalHold, putRetention } from "./operations/retention.ts";
@@ -31,9 +31,9 @@ import {
   putBucketTagging,
   putTagging,
 } from "./operations/tagging.ts";
-import { refusalOfSubresource, refuseUnmet } from "./operations/unmet-wishes.ts";
+import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unmet-wishes.ts";
 import { getVersioning, putVersioning } from "./operations/versioning.ts";
-import { subresourceIn } from "./subresource.ts";
+import { findSubresource } from "./subresource.ts";
 
 /**
  * Operations by method and subresource: a parameter of the query that asks for another thing than the bucket or the object itself. What is
@@ -41,19 +41,19 @@ import { subresourceIn } from "./subresource.ts";
  */
 type Operations = Readonly<Record<string, Operation>>;
 
-interface ChosenOperation {
+interface RoutedOperation {
   /** What metrics call it. */
   readonly route: string;
   readonly run: Operation;
 }
 
-/** Headers that `refuseUnmet` refuses everywhere else. */
-const ownHeaders: Readonly<Record<string, readonly string[]>> = {
+/** Headers that `refuseUnsupportedHeaders` refuses everywhere else. */
+const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
   "s3 DELETE /{bucket}/{key}": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
   "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
 };
 
-const onBucket = routed("/{bucket}", {
+const bucketRoutes = buildRoutes("/{bucket}", {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
   "GET versions": listVersions,
@@ -67,10 +67,10 @@ const onBucket = routed("/{bucket}", {
   "PUT acl": putAcl,
   "GET versioning": getVersioning,
   "PUT versioning": putVersioning,
-  "GET logging": unset("BucketLoggingStatus"),
-  "GET notification": unset("NotificationConfiguration"),
-  "GET accelerate": unset("AccelerateConfiguration"),
-  "GET requestPayment": unset("RequestPaymentConfiguration", { Payer: "BucketOwner" }),
+  "GET logging": getDefaultSetting("BucketLoggingStatus"),
+  "GET notification": getDefaultSetting("NotificationConfiguration"),
+  "GET accelerate": getDefaultSetting("AccelerateConfiguration"),
+  "GET requestPayment": getDefaultSetting("RequestPaymentConfiguration", { Payer: "BucketOwner" }),
   "GET tagging": getBucketTagging,
   "PUT tagging": putBucketTagging,
   "DELETE tagging": deleteBucketTagging,
@@ -84,32 +84,35 @@ const onBucket = routed("/{bucket}", {
   "GET cors": getBucketCors,
   "PUT cors": putBucketCors,
   "DELETE cors": deleteBucketCors,
-  "GET encryption": missing(
+  "GET encryption": getMissingSetting(
     "ServerSideEncryptionConfigurationNotFoundError",
     "The server side encryption configuration was not found",
   ),
   "GET website": getWebsite,
   "PUT website": putWebsite,
   "DELETE website": deleteWebsite,
-  "GET replication": missing("ReplicationConfigurationNotFoundError", "The replication configuration was not found"),
+  "GET replication": getMissingSetting(
+    "ReplicationConfigurationNotFoundError",
+    "The replication configuration was not found",
+  ),
   "GET object-lock": getBucketLock,
   "PUT object-lock": putBucketLock,
   ...publicAccessBlock,
   ...ownershipControls,
-  ...switchedOff,
-  ...Object.fromEntries(["encryption", "replication"].map((name) => [`DELETE ${name}`, nothingToRemove])),
+  ...fixedSettings,
+  ...Object.fromEntries(["encryption", "replication"].map((name) => [`DELETE ${name}`, deleteMissingSetting])),
 });
 
-const onObject = routed("/{bucket}/{key}", {
+const objectRoutes = buildRoutes("/{bucket}/{key}", {
   "GET ": getObject,
   "HEAD ": getObject,
-  "PUT ": guarded((options, exchange) =>
+  "PUT ": withLockAndAclChecks((options, exchange) =>
     exchange.request.headers["x-amz-copy-source"] === undefined
       ? putObject(options, exchange)
       : copyObject(options, exchange),
   ),
   "DELETE ": deleteObject,
-  "POST uploads": guarded(beginUpload),
+  "POST uploads": withLockAndAclChecks(createUpload),
   "PUT uploadId": (options, exchange) =>
     exchange.request.headers["x-amz-copy-source"] === undefined
       ? putPart(options, exchange)
@@ -129,22 +132,22 @@ const onObject = routed("/{bucket}/{key}", {
   "PUT legal-hold": putLegalHold,
 });
 
-function routed(path: string, operations: Operations): ReadonlyMap<string, ChosenOperation> {
+function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, RoutedOperation> {
   return new Map(
-    Object.entries(operations).map(([asked, run]) => {
-      const [method, subresource] = asked.split(" ");
+    Object.entries(operations).map(([routeKey, run]) => {
+      const [method, subresource] = routeKey.split(" ");
       const route = `s3 ${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
       const checked: Operation = async (options, exchange) => {
-        refuseUnmet(exchange.request.headers, ownHeaders[route]);
+        refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
         await run(options, exchange);
       };
-      return [asked, { route, run: method === "GET" || method === "HEAD" ? run : checked }];
+      return [routeKey, { route, run: method === "GET" || method === "HEAD" ? run : checked }];
     }),
   );
 }
 
 /** Of objects, those that take the id of a version. */
-const ofVersions = new Set([
+const versionedRoutes = new Set([
   "GET ",
   "HEAD ",
   "DELETE ",
@@ -153,43 +156,45 @@ const ofVersions = new Set([
   ...["tagging", "acl", "retention", "legal-hold"].flatMap((name) => [`GET ${name}`, `PUT ${name}`]),
 ]);
 
-const subresources = new Set([...onBucket.keys(), ...onObject.keys()].map((asked) => asked.split(" ")[1]));
+const subresources = new Set(
+  [...bucketRoutes.keys(), ...objectRoutes.keys()].map((routeKey) => routeKey.split(" ")[1]),
+);
 
 /** Whether a parameter of the query asks for another thing than the bucket or the object itself. */
 export function isSubresource(name: string): boolean {
   return subresources.has(name);
 }
 
-function guarded(operation: Operation): Operation {
+function withLockAndAclChecks(operation: Operation): Operation {
   return async (options, exchange) => {
-    allowLock(options, exchange, exchange.request.headers);
-    await allowPublic(options, exchange, exchange.request.headers);
+    checkLockHeaders(options, exchange, exchange.request.headers);
+    await prepareObjectAcl(options, exchange, exchange.request.headers);
     await operation(options, exchange);
   };
 }
 
 /** @throws {S3Error} `NotImplemented`, `MethodNotAllowed`, `InvalidArgument`, `InvalidBucketName` */
-export function chooseOperation({
+export function routeRequest({
   request: { method = "" },
   query,
   bucket,
   key,
 }: Pick<S3Exchange, "query" | "bucket" | "key"> & {
   readonly request: Pick<IncomingMessage, "method">;
-}): ChosenOperation {
+}): RoutedOperation {
   // Programs that were told no bucket ask so, and must not take a list of buckets for their object.
   if (bucket === "" && key !== "") throw invalidBucketName(bucket);
   if (bucket === "") {
     if (method === "GET" || method === "HEAD") return { route: "s3 GET /", run: listBuckets };
     throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
   }
-  const subresource = subresourceIn(query);
-  const asked = `${method} ${subresource}`;
+  const subresource = findSubresource(query);
+  const routeKey = `${method} ${subresource}`;
   // What is asked of another version must not happen to this one.
-  if (key !== "" && (query.get("versionId") ?? "null") !== "null" && !ofVersions.has(asked))
+  if (key !== "" && (query.get("versionId") ?? "null") !== "null" && !versionedRoutes.has(routeKey))
     throw new S3Error("InvalidArgument", "This operation does not accept a version-id.");
-  const operation = (key === "" ? onBucket : onObject).get(asked);
+  const operation = (key === "" ? bucketRoutes : objectRoutes).get(routeKey);
   if (operation !== undefined) return operation;
-  const wanted = subresource === "" ? method : `${method} ?${subresource}`;
-  throw refusalOfSubresource(`${wanted} of ${key === "" ? "/{bucket}" : "/{bucket}/{key}"}`, subresource);
+  const description = subresource === "" ? method : `${method} ?${subresource}`;
+  throw unsupportedSubresource(`${description} of ${key === "" ? "/{bucket}" : "/{bucket}/{key}"}`, subresource);
 }

@@ -1,10 +1,10 @@
-import { type Escaping, escapingBy } from "../text-bytes.ts";
+import { createEscaping, type Escaping } from "../text-bytes.ts";
 import { S3Error } from "./errors.ts";
 import { escapeXml } from "./xml.ts";
 
 /** A number that a query says of its page. @throws {S3Error} `InvalidArgument` */
-export function numberIn(query: ReadonlyMap<string, string>, name: string, usual: number): number {
-  const text = query.get(name) || String(usual);
+export function parseNumberParam(query: ReadonlyMap<string, string>, name: string, fallback: number): number {
+  const text = query.get(name) || String(fallback);
   if (!/^\d{1,10}$/.test(text)) throw new S3Error("InvalidArgument", `${name} must be a number from 0 on`);
   return Number(text);
 }
@@ -18,11 +18,11 @@ export interface NameEncoding {
 }
 
 /** The byte EF begins, among others, the characters that XML does not allow. */
-const plain = { encode: (name: string) => name, escaping: escapingBy(/[^&<>"\x00-\x08\x0b-\x1f\xef]/, escapeXml) };
-const url = { encode: escapeName, escaping: escapingBy(/[A-Za-z0-9._~/-]/, escapeName) };
+const plain = { encode: (name: string) => name, escaping: createEscaping(/[^&<>"\x00-\x08\x0b-\x1f\xef]/, escapeXml) };
+const url = { encode: escapeName, escaping: createEscaping(/[A-Za-z0-9._~/-]/, escapeName) };
 
 /** @throws {S3Error} `InvalidArgument` */
-export function encodingIn(query: ReadonlyMap<string, string>): NameEncoding {
+export function parseEncodingType(query: ReadonlyMap<string, string>): NameEncoding {
   const encodingType = query.get("encoding-type");
   if (encodingType !== undefined && encodingType !== "url")
     throw new S3Error("InvalidArgument", "Invalid Encoding Method specified in Request");
@@ -36,14 +36,14 @@ function escapeName(name: string): string {
 }
 
 /** Where the next page goes on, as a text that says nothing to clients. */
-export function writeToken(name: string): string {
+export function encodeContinuationToken(name: string): string {
   return Buffer.from(name).toString("base64url");
 }
 
-/** @throws {S3Error} `InvalidArgument`: it is not from `writeToken` */
-export function readToken(token: string): string {
+/** @throws {S3Error} `InvalidArgument`: it is not from `encodeContinuationToken` */
+export function decodeContinuationToken(token: string): string {
   const name = Buffer.from(token, "base64url").toString("utf8");
-  if (token === "" || writeToken(name) !== token)
+  if (token === "" || encodeContinuationToken(name) !== token)
     throw new S3Error("InvalidArgument", "The continuation token provided is incorrect");
   return name;
 }

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { passed } from "../../base/passing-bytes.ts";
+import { freeTransient } from "../../base/passing-bytes.ts";
 import { UploadBody } from "../upload-body.ts";
 import { S3Error } from "./errors.ts";
 import type { S3Exchange, S3Options } from "./exchange.ts";
-import { digestsBeside, ObjectBody } from "./object-body.ts";
+import { extraDigests, ObjectBody } from "./object-body.ts";
 import type { RightsCheck } from "./rights.ts";
 import { xmlReader } from "./xml-reader.ts";
 import type { DocumentShape, Parsed } from "./xml-shape.ts";
@@ -11,7 +11,7 @@ import type { DocumentShape, Parsed } from "./xml-shape.ts";
 const maxDocumentBytes = 4 * 1024 * 1024;
 
 /** A shorter document waits for no memory. */
-const shortBytes = 64 * 1024;
+const smallDocumentBytes = 64 * 1024;
 
 export function hasBody({ headers }: S3Exchange["request"]): boolean {
   return (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
@@ -21,19 +21,19 @@ export function hasBody({ headers }: S3Exchange["request"]): boolean {
  * The XML of a request. Rights are checked before any of it is read, and its shape while it arrives.
  * @throws what `requireRights`, `xmlReader` and the body fail with
  */
-export async function readDocument<Of extends DocumentShape>(
+export async function readDocument<S extends DocumentShape>(
   options: S3Options,
   exchange: S3Exchange,
-  shape: Of,
+  shape: S,
   requireRights: RightsCheck,
-): Promise<Parsed<Of>> {
+): Promise<Parsed<S>> {
   requireRights(exchange);
-  const { grant, response, long } = exchange;
-  const bytes = memoryFor(exchange.request);
-  if (bytes > 0) await long.enter(grant.clientId, response, bytes);
+  const { grant, response, largeRequests } = exchange;
+  const bytes = estimateMemoryBytes(exchange.request);
+  if (bytes > 0) await largeRequests.acquire(grant.clientId, response, bytes);
   const reader = xmlReader(shape);
-  for await (const text of textOf(options, exchange)) {
-    await exchange.pace.next();
+  for await (const text of streamText(options, exchange)) {
+    await exchange.throttle.next();
     reader.write(text);
   }
   return reader.end();
@@ -48,8 +48,8 @@ export async function readText(
 ): Promise<string> {
   requireRights(exchange);
   let text = "";
-  for await (const piece of textOf(options, exchange)) {
-    text += piece;
+  for await (const chunk of streamText(options, exchange)) {
+    text += chunk;
     if (text.length > maxLength)
       throw new S3Error("InvalidRequest", `the document may have at most ${maxLength} characters`);
   }
@@ -57,13 +57,13 @@ export async function readText(
 }
 
 /** What a long document takes: it is there as it came, as text, and parsed. */
-function memoryFor({ headers }: S3Exchange["request"]): number {
-  const saidBytes = headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : Infinity;
-  return saidBytes <= shortBytes ? 0 : 4 * Math.min(saidBytes, maxDocumentBytes);
+function estimateMemoryBytes({ headers }: S3Exchange["request"]): number {
+  const declaredBytes = headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : Infinity;
+  return declaredBytes <= smallDocumentBytes ? 0 : 4 * Math.min(declaredBytes, maxDocumentBytes);
 }
 
 /** Its text in pieces of 64 KiB at most, none where the request has no body. It ends well only where the whole document is what was signed. */
-async function* textOf({ config, clock }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
+async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
   const { request, response, payload, signing, query } = exchange;
   const isEmpty = request.headers["content-length"] === undefined && request.headers["transfer-encoding"] === undefined;
   if (isEmpty) return;
@@ -73,30 +73,30 @@ async function* textOf({ config, clock }: S3Options, exchange: S3Exchange): Asyn
     clock,
     access: response.locals.access,
     idleMs: config.limits.uploadIdleMs,
-    digests: digestsBeside(request.headers),
+    digests: extraDigests(request.headers),
     limit: {
       maxBytes: maxDocumentBytes,
-      tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toDepot(),
+      tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toServiceError(),
     },
   });
   // What completes an upload says the checksum of its object, and not of the document.
-  const isOfObject = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");
-  const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !isOfObject(name)));
+  const isObjectChecksum = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");
+  const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !isObjectChecksum(name)));
   const body = new ObjectBody({ headers, payload, signing, bytes });
   const sha256 = createHash("sha256");
   const utf8 = new TextDecoder("utf-8", { fatal: true });
-  for await (const piece of body) {
-    sha256.update(piece);
-    const text = decoded(() => utf8.decode(piece, { stream: true }));
-    passed([piece]);
+  for await (const chunk of body) {
+    sha256.update(chunk);
+    const text = decodeOrThrow(() => utf8.decode(chunk, { stream: true }));
+    freeTransient([chunk]);
     yield text;
   }
   if (body.sha256 !== undefined && body.sha256 !== sha256.digest("hex"))
     throw new S3Error("XAmzContentSHA256Mismatch", "the document is not the one whose sha256 was signed");
-  yield decoded(() => utf8.decode());
+  yield decodeOrThrow(() => utf8.decode());
 }
 
-function decoded(decode: () => string): string {
+function decodeOrThrow(decode: () => string): string {
   try {
     return decode();
   } catch {

@@ -1,14 +1,14 @@
 import { createHmac } from "node:crypto";
-import { isTermField } from "../file-terms.ts";
+import { isMetadataHeader } from "../file-terms.ts";
 import { parseHttpDate } from "../headers/http-date.ts";
 import { S3Error } from "./errors.ts";
-import { matches, type SignedRequest, unsignedPayload } from "./signature.ts";
-import { subresourceIn } from "./subresource.ts";
+import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature.ts";
+import { findSubresource } from "./subresource.ts";
 
 // Signature version 2: boto3 makes its links so unless told otherwise, and `s3cmd signurl` always. It covers neither the host nor the bytes.
 
 /** What a request says of such a signature; nothing of it is proved yet. */
-export interface StatedPlainSignature {
+export interface SignatureV2 {
   readonly accessKey: string;
   readonly signature: string;
   /** What may have been signed as its date: programs that send `x-amz-date` sign their `Date`, or nothing in its place. */
@@ -17,42 +17,42 @@ export interface StatedPlainSignature {
 }
 
 const maxSkewMs = 15 * 60_000;
-const linkParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
+const presignedParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
 
 /** Undefined: there is none of version 2. @throws {S3Error} it is malformed, or of another time */
-export function readPlainSignature({ request, query }: SignedRequest, nowMs: number): StatedPlainSignature | undefined {
+export function parseSignatureV2({ request, query }: SignedRequest, nowMs: number): SignatureV2 | undefined {
   const { headers } = request;
   const field = headers.authorization;
-  const isLink = query.has("AWSAccessKeyId") && query.has("Signature");
-  if (!isLink && field?.startsWith("AWS ") !== true) return undefined;
-  if (isLink && field !== undefined)
+  const isPresigned = query.has("AWSAccessKeyId") && query.has("Signature");
+  if (!isPresigned && field?.startsWith("AWS ") !== true) return undefined;
+  if (isPresigned && field !== undefined)
     throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
-  const unsigned = Object.keys(headers).find(isTermField);
+  const unsigned = Object.keys(headers).find(isMetadataHeader);
   if (unsigned !== undefined)
     throw new S3Error(
       "AccessDenied",
       `signature version 2 leaves out ${unsigned}: use version 4, or x-amz-storage-class`,
     );
   const payload = String(headers["x-amz-content-sha256"] ?? unsignedPayload);
-  if (isLink) return { ...readLink(query, nowMs), payload };
+  if (isPresigned) return { ...parsePresigned(query, nowMs), payload };
   const [, accessKey, signature] = /^AWS ([^: ]+):([^: ]+)$/.exec(field ?? "") ?? [];
   if (accessKey === undefined || signature === undefined)
     throw new S3Error("InvalidArgument", "the Authorization header must be like AWS <client id>:<signature>");
-  const said = headers["x-amz-date"];
-  requireNow(String(said ?? headers.date ?? ""), nowMs);
-  return { accessKey, signature, dates: [headers.date ?? "", ...(said === undefined ? [] : [""])], payload };
+  const amzDate = headers["x-amz-date"];
+  checkClockSkew(String(amzDate ?? headers.date ?? ""), nowMs);
+  return { accessKey, signature, dates: [headers.date ?? "", ...(amzDate === undefined ? [] : [""])], payload };
 }
 
-function readLink(query: ReadonlyMap<string, string>, nowMs: number): Omit<StatedPlainSignature, "payload"> {
-  const [accessKey = "", signature = "", expires = ""] = linkParameters.map((name) => query.get(name));
+function parsePresigned(query: ReadonlyMap<string, string>, nowMs: number): Omit<SignatureV2, "payload"> {
+  const [accessKey = "", signature = "", expires = ""] = presignedParameters.map((name) => query.get(name));
   if (!/^\d{1,12}$/.test(expires))
     throw new S3Error("AccessDenied", "a link says in Expires until which second it holds");
   if (Number(expires) * 1000 < nowMs) throw new S3Error("AccessDenied", "this link has expired");
   return { accessKey, signature, dates: [expires] };
 }
 
-function requireNow(date: string, nowMs: number): void {
-  const atMs = parseHttpDate(date, nowMs) ?? Date.parse(date.replace(compact, "$1-$2-$3T$4:$5:$6Z"));
+function checkClockSkew(date: string, nowMs: number): void {
+  const atMs = parseHttpDate(date, nowMs) ?? Date.parse(date.replace(compactDatePattern, "$1-$2-$3T$4:$5:$6Z"));
   if (!(atMs >= 0)) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
   if (Math.abs(nowMs - atMs) <= maxSkewMs) return;
   throw new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", {
@@ -62,32 +62,32 @@ function requireNow(date: string, nowMs: number): void {
 }
 
 /** `20261220T101500Z` */
-const compact = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
+const compactDatePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 /**
  * Holds the signature against the one that `secret` makes.
  * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here; `AccessDenied`: what the request would change is not signed
  */
-export function verifyPlain(stated: StatedPlainSignature, signed: SignedRequest, secret: string): void {
+export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, secret: string): void {
   const { request, query } = signed;
-  const wanted = subresourceIn(query);
+  const subresource = findSubresource(query);
   const isRead = request.method === "GET" || request.method === "HEAD";
-  if (wanted !== "" && !isRead && !signedParameters.has(wanted))
-    throw new S3Error("AccessDenied", `signature version 2 leaves out ?${wanted}: sign with version 4`);
+  if (subresource !== "" && !isRead && !signedParameters.has(subresource))
+    throw new S3Error("AccessDenied", `signature version 2 leaves out ?${subresource}: sign with version 4`);
   // boto3 signs a bucket with a slash behind it, and sends none.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
-  const texts = (isBucket ? ["", "/"] : [""]).flatMap((end) =>
-    stated.dates.map((date) => textToSign(signed, date, end)),
+  const texts = (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
+    parsed.dates.map((date) => stringToSign(signed, date, pathSuffix)),
   );
   // Header fields are here a character for each byte. Python signs the UTF-8 of these.
   const candidates = texts.flatMap((text) => [Buffer.from(text, "latin1"), Buffer.from(text)]);
-  const isGood = (text: Uint8Array) =>
-    matches(stated.signature, createHmac("sha1", secret).update(text).digest("base64"));
-  if (candidates.some(isGood)) return;
+  const isValid = (text: Uint8Array) =>
+    signaturesMatch(parsed.signature, createHmac("sha1", secret).update(text).digest("base64"));
+  if (candidates.some(isValid)) return;
   throw new S3Error(
     "SignatureDoesNotMatch",
     "check the secret key: the signature is not the one that this secret and this request make",
-    { AWSAccessKeyId: stated.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: stated.signature },
+    { AWSAccessKeyId: parsed.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: parsed.signature },
   );
 }
 
@@ -101,7 +101,11 @@ const signedParameters: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-function textToSign({ request, target, query, bucketOfHost }: SignedRequest, date: string, end: string): string {
+function stringToSign(
+  { request, target, query, bucketOfHost }: SignedRequest,
+  date: string,
+  pathSuffix: string,
+): string {
   const { method = "", headers } = request;
   // Links carry in their query what was signed as header fields.
   const fields = new Map(
@@ -114,19 +118,19 @@ function textToSign({ request, target, query, bucketOfHost }: SignedRequest, dat
       throw new S3Error("SignatureDoesNotMatch", `${name} is one thing in the query, and another as a header field`);
     fields.set(name, text);
   }
-  const own = [...fields].filter(([name]) => name.startsWith("x-amz-")).sort(byName);
+  const amzHeaders = [...fields].filter(([name]) => name.startsWith("x-amz-")).sort(byName);
   const parameters = [...query].filter(([name]) => signedParameters.has(name)).sort(byName);
-  const asked = parameters.map(([name, value]) =>
+  const queryParts = parameters.map(([name, value]) =>
     value === "" ? name : `${name}=${Buffer.from(value).toString("latin1")}`,
   );
-  const path = `${bucketOfHost === undefined ? "" : `/${bucketOfHost}`}${target.path}${end}`;
+  const path = `${bucketOfHost === undefined ? "" : `/${bucketOfHost}`}${target.path}${pathSuffix}`;
   return [
     method,
     headers["content-md5"] ?? "",
     headers["content-type"] ?? "",
     date,
-    ...own.map(([name, value]) => `${name}:${value}`),
-    asked.length === 0 ? path : `${path}?${asked.join("&")}`,
+    ...amzHeaders.map(([name, value]) => `${name}:${value}`),
+    queryParts.length === 0 ? path : `${path}?${queryParts.join("&")}`,
   ].join("\n");
 }
 

@@ -1,10 +1,10 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { isTermField } from "../file-terms.ts";
+import { isMetadataHeader } from "../file-terms.ts";
 import type { RequestTarget } from "../target.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
 import { S3Error } from "./errors.ts";
-import { fieldText } from "./field-text.ts";
+import { headerValue } from "./field-text.ts";
 
 /** What a signature is for: `<date>/<region>/s3/aws4_request`. */
 export interface Scope {
@@ -13,7 +13,7 @@ export interface Scope {
 }
 
 /** What a request says of its signature; nothing of it is proved yet. */
-export interface StatedSignature {
+export interface SignatureV4 {
   readonly accessKey: string;
   readonly scope: Scope;
   /** `20261220T101500Z` */
@@ -53,53 +53,56 @@ export const unsignedPayload = "UNSIGNED-PAYLOAD";
  * Reads the signature of a request, in its header or its query. Undefined: there is none.
  * @throws {S3Error} it is malformed, of another time, or leaves out what must be signed.
  */
-export function readSignature({ request, query }: SignedRequest, nowMs: number): StatedSignature | undefined {
+export function parseSignatureV4({ request, query }: SignedRequest, nowMs: number): SignatureV4 | undefined {
   const field = request.headers.authorization;
   const isPresigned = query.has("X-Amz-Algorithm") || query.has("X-Amz-Signature");
   if (field !== undefined && isPresigned)
     throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
   if (field === undefined && !isPresigned) return undefined;
-  const stated =
-    field === undefined ? readQuery(query, request.headers, nowMs) : readHeader(field, request.headers, nowMs);
-  requireSigned(stated.signedHeaders, request.headers);
-  return stated;
+  const parsed =
+    field === undefined
+      ? parsePresigned(query, request.headers, nowMs)
+      : parseAuthorizationHeader(field, request.headers, nowMs);
+  requireSigned(parsed.signedHeaders, request.headers);
+  return parsed;
 }
 
-const partsOfField = {
+const authorizationPatterns = {
   Credential: /[ ,]Credential=([^ ,]+)/,
   SignedHeaders: /[ ,]SignedHeaders=([^ ,]+)/,
   Signature: /[ ,]Signature=([^ ,]+)/,
 } as const;
 
-function readHeader(field: string, headers: IncomingMessage["headers"], nowMs: number): StatedSignature {
-  const refuse = (why: string) => new S3Error("AuthorizationHeaderMalformed", `the Authorization header ${why}`);
+function parseAuthorizationHeader(field: string, headers: IncomingMessage["headers"], nowMs: number): SignatureV4 {
+  const refuse = (reason: string) => new S3Error("AuthorizationHeaderMalformed", `the Authorization header ${reason}`);
   if (!field.startsWith(`${algorithm} `)) throw refuse(`must begin with ${algorithm}, or with AWS and a blank`);
-  const partOf = (name: keyof typeof partsOfField) => {
-    const value = partsOfField[name].exec(field)?.[1];
+  const partOf = (name: keyof typeof authorizationPatterns) => {
+    const value = authorizationPatterns[name].exec(field)?.[1];
     if (value === undefined) throw refuse(`has no ${name}`);
     return value;
   };
-  const signedAt = fieldText(headers["x-amz-date"]) ?? compactDate(headers.date);
+  const signedAt = headerValue(headers["x-amz-date"]) ?? compactDate(headers.date);
   if (signedAt === undefined) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
   // Without a body, curl before version 8 leaves it out, and MinIO takes that.
-  const payload = fieldText(headers["x-amz-content-sha256"]) ?? noBytes;
-  const stated = {
+  const payload = headerValue(headers["x-amz-content-sha256"]) ?? emptySha256;
+  const parsed = {
     ...parseCredential(partOf("Credential"), refuse),
     signedAt,
     signedHeaders: partOf("SignedHeaders").toLowerCase().split(";"),
     signature: partOf("Signature"),
     payload,
   };
-  requireTime(stated, nowMs, refuse, { untilMs: maxSkewMs, isLink: false });
-  return stated;
+  checkValidity(parsed, nowMs, refuse, { lifetimeMs: maxSkewMs, isPresigned: false });
+  return parsed;
 }
 
-function readQuery(
+function parsePresigned(
   query: ReadonlyMap<string, string>,
   headers: IncomingMessage["headers"],
   nowMs: number,
-): StatedSignature {
-  const refuse = (why: string) => new S3Error("AuthorizationQueryParametersError", `the signature in the query ${why}`);
+): SignatureV4 {
+  const refuse = (reason: string) =>
+    new S3Error("AuthorizationQueryParametersError", `the signature in the query ${reason}`);
   const [method, credential, signedAt, expires, signedHeaders, signature] = [
     "X-Amz-Algorithm",
     "X-Amz-Credential",
@@ -116,21 +119,21 @@ function readQuery(
   const seconds = /^\d{1,6}$/.test(expires) ? Number(expires) : 0;
   if (seconds < 1 || seconds > maxPresignedSeconds)
     throw new S3Error("AccessDenied", `a link holds for 1 to ${maxPresignedSeconds} seconds (X-Amz-Expires)`);
-  const stated = {
+  const parsed = {
     ...parseCredential(credential, refuse),
     signedAt,
     signedHeaders: signedHeaders.toLowerCase().split(";"),
     signature,
-    payload: query.get("X-Amz-Content-Sha256") ?? fieldText(headers["x-amz-content-sha256"]) ?? unsignedPayload,
+    payload: query.get("X-Amz-Content-Sha256") ?? headerValue(headers["x-amz-content-sha256"]) ?? unsignedPayload,
   };
-  requireTime(stated, nowMs, refuse, { untilMs: seconds * 1000, isLink: true });
-  return stated;
+  checkValidity(parsed, nowMs, refuse, { lifetimeMs: seconds * 1000, isPresigned: true });
+  return parsed;
 }
 
 export function parseCredential(
   text: string,
-  refuse: (why: string) => S3Error,
-): Pick<StatedSignature, "accessKey" | "scope"> {
+  refuse: (reason: string) => S3Error,
+): Pick<SignatureV4, "accessKey" | "scope"> {
   const [accessKey = "", date = "", region = "", service, end, ...more] = text.split("/");
   if (accessKey === "" || !/^\d{8}$/.test(date) || service !== "s3" || end !== "aws4_request" || more.length > 0)
     throw refuse("must have a credential like <client id>/20261220/us-east-1/s3/aws4_request");
@@ -139,22 +142,22 @@ export function parseCredential(
 
 /** How long a signature holds from the moment it was made. */
 interface Validity {
-  readonly untilMs: number;
-  readonly isLink: boolean;
+  readonly lifetimeMs: number;
+  readonly isPresigned: boolean;
 }
 
-function requireTime(
-  { signedAt, scope }: Pick<StatedSignature, "signedAt" | "scope">,
+function checkValidity(
+  { signedAt, scope }: Pick<SignatureV4, "signedAt" | "scope">,
   nowMs: number,
-  refuse: (why: string) => S3Error,
-  { untilMs, isLink }: Validity,
+  refuse: (reason: string) => S3Error,
+  { lifetimeMs, isPresigned }: Validity,
 ): void {
-  const madeMs = /^\d{8}T\d{6}Z$/.test(signedAt) ? Date.parse(spacedOut(signedAt)) : Number.NaN;
-  if (Number.isNaN(madeMs)) throw refuse("has a time that is none; it should be like 20261220T101500Z");
+  const signedMs = /^\d{8}T\d{6}Z$/.test(signedAt) ? Date.parse(expandCompactTime(signedAt)) : Number.NaN;
+  if (Number.isNaN(signedMs)) throw refuse("has a time that is none; it should be like 20261220T101500Z");
   if (!signedAt.startsWith(scope.date)) throw refuse("has a credential of another day than its time");
-  const ageMs = nowMs - madeMs;
-  if (ageMs >= -maxSkewMs && ageMs <= untilMs) return;
-  if (isLink && ageMs > untilMs) throw new S3Error("AccessDenied", "this link has expired");
+  const ageMs = nowMs - signedMs;
+  if (ageMs >= -maxSkewMs && ageMs <= lifetimeMs) return;
+  if (isPresigned && ageMs > lifetimeMs) throw new S3Error("AccessDenied", "this link has expired");
   throw new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", {
     RequestTime: signedAt,
     ServerTime: new Date(nowMs).toISOString(),
@@ -162,7 +165,7 @@ function requireTime(
 }
 
 /** `20261220T101500Z` as `Date.parse` takes it. */
-function spacedOut(time: string): string {
+function expandCompactTime(time: string): string {
   const [date, hour] = [`${time.slice(0, 4)}-${time.slice(4, 6)}-${time.slice(6, 8)}`, time.slice(8, 11)];
   return `${date}${hour}:${time.slice(11, 13)}:${time.slice(13)}`;
 }
@@ -171,76 +174,86 @@ function spacedOut(time: string): string {
  * A field that is not signed could be changed on the way; only what stands for the body is signed in any case. CloudFront adds an id of its own.
  */
 function requireSigned(signedHeaders: readonly string[], headers: IncomingMessage["headers"]): void {
-  const needed = Object.keys(headers).filter(
-    (name) => /^(?:host|x-amz-(?!(?:content-sha256|cf-id)$).*)$/.test(name) || isTermField(name),
+  const required = Object.keys(headers).filter(
+    (name) => /^(?:host|x-amz-(?!(?:content-sha256|cf-id)$).*)$/.test(name) || isMetadataHeader(name),
   );
-  const left = needed.filter((name) => !signedHeaders.includes(name));
-  if (left.length > 0) throw new S3Error("AccessDenied", `the signature leaves out ${left.join(", ")}`);
+  const unsigned = required.filter((name) => !signedHeaders.includes(name));
+  if (unsigned.length > 0) throw new S3Error("AccessDenied", `the signature leaves out ${unsigned.join(", ")}`);
 }
 
 /**
  * Holds the signature against the one that `secret` makes.
  * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here.
  */
-export function verify(stated: StatedSignature, signed: SignedRequest, secret: string): SigningKey {
+export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, secret: string): SigningKey {
   const { request, target } = signed;
-  const key = signingKey(secret, stated.scope);
-  const { signedAt, scope, signedHeaders, payload } = stated;
+  const key = signingKey(secret, parsed.scope);
+  const { signedAt, scope, signedHeaders, payload } = parsed;
   const canonicalOf = (rawHeaders: readonly string[]) =>
     canonicalRequest({ method: request.method ?? "", target, rawHeaders, signedHeaders, payload });
-  const isGood = (text: string | Buffer) => matches(stated.signature, mac(key, requestText(signedAt, scope, text)));
-  for (const rawHeaders of asSigned(signed, signedHeaders)) {
+  const isValid = (text: string | Buffer) =>
+    signaturesMatch(parsed.signature, mac(key, stringToSign(signedAt, scope, text)));
+  for (const rawHeaders of headerVariants(signed, signedHeaders)) {
     const canonical = canonicalOf(rawHeaders);
     // Header fields are here a character for each byte. Python sends them so, too, and signs their UTF-8.
-    if (isGood(Buffer.from(canonical, "latin1")) || isGood(canonical))
-      return { key, signedAt, scope, seed: stated.signature };
+    if (isValid(Buffer.from(canonical, "latin1")) || isValid(canonical))
+      return { key, signedAt, scope, seed: parsed.signature };
   }
   const canonical = canonicalOf(request.rawHeaders);
   throw new S3Error(
     "SignatureDoesNotMatch",
     `check the secret key, and that no proxy changes Host, which is ${request.headers.host} here: the signature is not the one that this secret and this request make`,
     {
-      AWSAccessKeyId: stated.accessKey,
-      StringToSign: requestText(signedAt, scope, canonical),
-      SignatureProvided: stated.signature,
+      AWSAccessKeyId: parsed.accessKey,
+      StringToSign: stringToSign(signedAt, scope, canonical),
+      SignatureProvided: parsed.signature,
       CanonicalRequest: canonical,
     },
   );
 }
 
 /** What programs sign, `identity` first; the field may have been left out on the way. */
-const codings = ["identity", "gzip", "gzip, deflate", "gzip, deflate, br", ""];
+const acceptEncodings = ["identity", "gzip", "gzip, deflate", "gzip, deflate, br", ""];
 
 /** The header fields as they came, and as they may have been before a proxy changed Host and Accept-Encoding. */
-function* asSigned({ request, hosts }: SignedRequest, signedHeaders: readonly string[]): Generator<readonly string[]> {
+function* headerVariants(
+  { request, hosts }: SignedRequest,
+  signedHeaders: readonly string[],
+): Generator<readonly string[]> {
   const { rawHeaders, headers } = request;
   const hasCoding = signedHeaders.includes("accept-encoding");
   for (const host of hosts ?? [headers.host ?? ""]) {
-    const there = host === headers.host ? rawHeaders : withField(rawHeaders, "host", host);
-    yield there;
-    if (hasCoding) for (const coding of codings) yield withField(there, "accept-encoding", coding);
+    const withHost = host === headers.host ? rawHeaders : withHeader(rawHeaders, "host", host);
+    yield withHost;
+    if (hasCoding) for (const coding of acceptEncodings) yield withHeader(withHost, "accept-encoding", coding);
   }
 }
 
-function withField(rawHeaders: readonly string[], field: string, value: string): readonly string[] {
-  const others = rawHeaders.filter((_, at) => rawHeaders[at - (at % 2)]?.toLowerCase() !== field);
+function withHeader(rawHeaders: readonly string[], field: string, value: string): readonly string[] {
+  const others = rawHeaders.filter((_, index) => rawHeaders[index - (index % 2)]?.toLowerCase() !== field);
   return [...others, field, value];
 }
 
-function requestText(signedAt: string, scope: Scope, canonical: string | Buffer): string {
+function stringToSign(signedAt: string, scope: Scope, canonical: string | Buffer): string {
   return `${algorithm}\n${signedAt}\n${scopeText(scope)}\n${sha256Hex(canonical)}`;
 }
 
-const noBytes = sha256Hex("");
+const emptySha256 = sha256Hex("");
 
 /** The signature of a chunk, which goes on from the one before. */
-export function signChunk({ key, signedAt, scope }: SigningKey, before: string, sha256: string): string {
-  return mac(key, [`${algorithm}-PAYLOAD`, signedAt, scopeText(scope), before, noBytes, sha256].join("\n"));
+export function signChunk({ key, signedAt, scope }: SigningKey, previousSignature: string, sha256: string): string {
+  return mac(
+    key,
+    [`${algorithm}-PAYLOAD`, signedAt, scopeText(scope), previousSignature, emptySha256, sha256].join("\n"),
+  );
 }
 
 /** The signature of the fields behind the last chunk. */
-export function signTrailer({ key, signedAt, scope }: SigningKey, before: string, fields: string): string {
-  return mac(key, [`${algorithm}-TRAILER`, signedAt, scopeText(scope), before, sha256Hex(fields)].join("\n"));
+export function signTrailer({ key, signedAt, scope }: SigningKey, previousSignature: string, fields: string): string {
+  return mac(
+    key,
+    [`${algorithm}-TRAILER`, signedAt, scopeText(scope), previousSignature, sha256Hex(fields)].join("\n"),
+  );
 }
 
 /** The signature of a form's policy, which is signed as it came. */
@@ -253,8 +266,8 @@ function mac(key: Uint8Array, text: string): string {
 }
 
 /** Compares in a time that does not tell how much of it is right. */
-export function matches(given: string, right: string): boolean {
-  const [one, other] = [Buffer.from(given), Buffer.from(right)];
+export function signaturesMatch(provided: string, expected: string): boolean {
+  const [one, other] = [Buffer.from(provided), Buffer.from(expected)];
   return one.length === other.length && timingSafeEqual(one, other);
 }
 
@@ -263,17 +276,17 @@ function scopeText({ date, region }: Scope): string {
 }
 
 /** Those of the last clients: each holds for a day, and takes four rounds to make. */
-const signingKeys = new Map<string, Uint8Array>();
-const mostSigningKeys = 1000;
+const signingKeyCache = new Map<string, Uint8Array>();
+const maxCachedSigningKeys = 1000;
 
 export function signingKey(secret: string, { date, region }: Scope): Uint8Array {
-  const owner = `${secret} ${date} ${region}`;
-  const known = signingKeys.get(owner);
-  if (known !== undefined) return known;
+  const cacheKey = `${secret} ${date} ${region}`;
+  const cached = signingKeyCache.get(cacheKey);
+  if (cached !== undefined) return cached;
   let key: Buffer = Buffer.from(`AWS4${secret}`);
   for (const part of [date, region, "s3", "aws4_request"]) key = createHmac("sha256", key).update(part).digest();
-  if (signingKeys.size === mostSigningKeys) signingKeys.clear();
-  signingKeys.set(owner, key);
+  if (signingKeyCache.size === maxCachedSigningKeys) signingKeyCache.clear();
+  signingKeyCache.set(cacheKey, key);
   return key;
 }
 

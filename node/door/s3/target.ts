@@ -18,21 +18,22 @@ export interface Address {
  * Believes `X-Forwarded-Host` from any peer, so it is for requests whose signature proves the host.
  * @throws {DepositoError} `invalid-name`: the path is no percent-encoded UTF-8.
  */
-export function addressIn(
+export function parseAddress(
   { path }: Pick<RequestTarget, "path">,
   headers: IncomingHttpHeaders,
   domains: readonly string[],
 ): Address {
   const { host = "", "x-forwarded-host": forwardedHost = "", "x-forwarded-port": forwardedPort = "" } = headers;
-  const [asked = ""] = String(forwardedHost).split(",");
-  const forwarded = asked.trim();
-  const isNamed = bucketIn(host, domains) === undefined && bucketIn(forwarded, domains) !== undefined;
-  const bucketOfHost = bucketIn(isNamed ? forwarded : host, domains);
+  const [firstForwarded = ""] = String(forwardedHost).split(",");
+  const forwarded = firstForwarded.trim();
+  const usesForwardedHost =
+    bucketFromHost(host, domains) === undefined && bucketFromHost(forwarded, domains) !== undefined;
+  const bucketOfHost = bucketFromHost(usesForwardedHost ? forwarded : host, domains);
   const ports = [/:\d+$/.exec(host)?.[0], `:${String(forwardedPort)}`].filter((port) => /^:\d+$/.test(port ?? ""));
-  const ofDomains = domains.flatMap((domain) => ["", ...ports].map((port) => `${domain}${port ?? ""}`));
+  const domainHosts = domains.flatMap((domain) => ["", ...ports].map((port) => `${domain}${port ?? ""}`));
   // Another host may stand in the signature only where it leads to the same object.
-  const others = [forwarded, ...ofDomains].filter((each) => each !== "" && each !== host);
-  const hosts = [host, ...others].filter((each) => bucketIn(each, domains) === bucketOfHost);
+  const others = [forwarded, ...domainHosts].filter((candidate) => candidate !== "" && candidate !== host);
+  const hosts = [host, ...others].filter((candidate) => bucketFromHost(candidate, domains) === bucketOfHost);
   const decoded = percentDecode(path.slice(1), "invalid-name");
   if (bucketOfHost !== undefined) return { bucket: bucketOfHost, key: decoded, bucketOfHost, hosts };
   const slash = decoded.indexOf("/");
@@ -45,17 +46,17 @@ export function addressIn(
  * `X-Forwarded-Host` only if the peer is in `trustedProxies`.
  * @throws likewise
  */
-export function unsignedAddress({ request, response, target }: Exchange, domains: readonly string[]): Address {
+export function parseUnsignedAddress({ request, response, target }: Exchange, domains: readonly string[]): Address {
   // A trusted proxy may pass on what its client sent.
   if (domains.length > 0) varyBy(response, "X-Forwarded-Host");
-  return addressIn(target, { host: request.headers.host, "x-forwarded-host": request.host }, domains);
+  return parseAddress(target, { host: request.headers.host, "x-forwarded-host": request.host }, domains);
 }
 
-function bucketIn(host: string, domains: readonly string[]): string | undefined {
+function bucketFromHost(host: string, domains: readonly string[]): string | undefined {
   const name = host.replace(/:\d+$/, "").toLowerCase();
   // One domain may lie below another.
   const [domain] = domains
-    .filter((each) => `.${name}`.endsWith(`.${each}`))
+    .filter((candidate) => `.${name}`.endsWith(`.${candidate}`))
     .sort((one, other) => other.length - one.length);
   return domain === undefined || domain === name ? undefined : name.slice(0, -domain.length - 1);
 }

@@ -16,12 +16,12 @@ interface OpenElement {
 }
 
 export interface XmlReader<Result> {
-  write(piece: string): void;
+  write(chunk: string): void;
   end(): Result;
 }
 
 /** @throws as `xmlReader` */
-export function parseXml<Of extends DocumentShape>(document: string, shape: Of): Parsed<Of> {
+export function parseXml<S extends DocumentShape>(document: string, shape: S): Parsed<S> {
   const reader = xmlReader(shape);
   reader.write(document);
   return reader.end();
@@ -32,7 +32,7 @@ export function parseXml<Of extends DocumentShape>(document: string, shape: Of):
  * so no entities but XML's own.
  * @throws {S3Error} `MalformedXML`, `NotImplemented`, or the code of a list that is too long
  */
-export function xmlReader<Of extends DocumentShape>(shape: Of): XmlReader<Parsed<Of>> {
+export function xmlReader<S extends DocumentShape>(shape: S): XmlReader<Parsed<S>> {
   const open: OpenElement[] = [];
   let result: unknown;
   let attributeCount = 0;
@@ -63,10 +63,10 @@ export function xmlReader<Of extends DocumentShape>(shape: Of): XmlReader<Parsed
     else addChild(parent, element);
   });
   return {
-    write: (piece) => void parser.write(piece),
+    write: (chunk) => void parser.write(chunk),
     end: () => {
       parser.close();
-      return result as Parsed<Of>;
+      return result as Parsed<S>;
     },
   };
 }

@@ -19,30 +19,30 @@ export interface Unsupported {
   readonly advice: string;
   readonly defaults: readonly string[];
 }
-export interface Group<Of extends Children = Children> {
+export interface Group<S extends Children = Children> {
   readonly type: "group";
-  readonly children: Of;
+  readonly children: S;
 }
-export interface List<Of extends Shape = Shape> {
+export interface List<S extends Shape = Shape> {
   readonly type: "list";
-  readonly item: Of;
+  readonly item: S;
   readonly maxCount: number;
   readonly code: S3Code;
 }
 
-export interface DocumentShape<Of extends Children = Children> extends Group<Of> {
+export interface DocumentShape<S extends Children = Children> extends Group<S> {
   readonly root: string;
 }
 
 /** What the reader returns for a shape. Elements keep the order of the document. */
-export type Parsed<Of> = Of extends Text
+export type Parsed<S> = S extends Text
   ? string
-  : Of extends Flag
+  : S extends Flag
     ? boolean
-    : Of extends { readonly type: "list"; readonly item: infer Item }
+    : S extends { readonly type: "list"; readonly item: infer Item }
       ? readonly Parsed<Item>[]
-      : Of extends { readonly type: "group"; readonly children: infer Its }
-        ? { readonly [Name in keyof Its]?: Parsed<Its[Name]> }
+      : S extends { readonly type: "group"; readonly children: infer Members }
+        ? { readonly [Name in keyof Members]?: Parsed<Members[Name]> }
         : undefined;
 
 /** Text without child elements. The usual limit is well above S3's longest value, a key of 1,024 bytes. */
@@ -54,12 +54,12 @@ export function text(maxLength = 4096): Text {
 export const flag: Flag = { type: "flag" };
 
 /** Child elements, each at most once unless it is a `list`, and no text. */
-export function group<Of extends Children>(children: Of): Group<Of> {
+export function group<S extends Children>(children: S): Group<S> {
   return { type: "group", children };
 }
 
 /** An element that may be repeated. One too many is refused with `code`. */
-export function list<Of extends Shape>(item: Of, maxCount: number, code: S3Code = "MalformedXML"): List<Of> {
+export function list<S extends Shape>(item: S, maxCount: number, code: S3Code = "MalformedXML"): List<S> {
   return { type: "list", item, maxCount, code };
 }
 
@@ -68,6 +68,6 @@ export function unsupported(advice: string, defaults: readonly string[] = [""]):
   return { type: "unsupported", advice, defaults };
 }
 
-export function documentShape<Of extends Children>(root: string, children: Of): DocumentShape<Of> {
+export function documentShape<S extends Children>(root: string, children: S): DocumentShape<S> {
   return { ...group(children), root };
 }

@@ -25,7 +25,7 @@ export function xmlEnd(root: string, fields: XmlFields): string {
  * An error and the answer to a form have no namespace: clients look for their elements by their bare names. They can be read whatever text of
  * the request they repeat.
  */
-export function plainDocument(root: "Error" | "PostResponse", fields: XmlFields): string {
+export function xmlDocumentWithoutNamespace(root: "Error" | "PostResponse", fields: XmlFields): string {
   return `${xmlDeclaration}<${root}>${elements(fields).replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd")}</${root}>`;
 }
 
@@ -33,7 +33,7 @@ function elements(fields: XmlFields): string {
   let text = "";
   for (const [name, content] of Object.entries(fields)) {
     if (content === undefined) continue;
-    if (isList(content)) for (const one of content) text += element(name, one);
+    if (isList(content)) for (const item of content) text += element(name, item);
     else text += element(name, content);
   }
   return text;

@@ -2,16 +2,16 @@ import { unlessAborted } from "../../base/aborting.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import { blockBytes } from "../../storage/blobs/format.ts";
-import type { LineUse, PeerLines } from "../call-lines.ts";
+import type { ConnectionKind, ConnectionPool } from "../call-lines.ts";
 import type { Exchange } from "../exchange.ts";
-import { unreachable } from "../handshake.ts";
-import { malformed, reportLoss, type Serve } from "../serving.ts";
+import { unreachableError } from "../handshake.ts";
+import { type CallHandler, malformedCall, reportLoss } from "../serving.ts";
 import type { BlobRead } from "../types.ts";
-import { blobIdOf, isWhole, refusedAnswer } from "./values.ts";
+import { decodeBlobId, isNonNegativeInteger, malformedResponse } from "./values.ts";
 
-interface AskedRange {
+interface RangeRequest {
   readonly start: number;
   readonly end: number;
   readonly blobId: BlobId;
@@ -24,153 +24,158 @@ const maxSharedBytes = 64 * 1024;
  * The most reads from one peer that come as streams, each with about 1 MiB on the way; further ones are read part by
  * part.
  */
-const mostStreams = 16;
+const maxStreams = 16;
 /** How many small blobs are read ahead. */
 const readsAhead = 8;
-const maxWholeBytes = 8 * 1024 * 1024;
+const maxBufferedReadBytes = 8 * 1024 * 1024;
 const pieceBytes = 256 * 1024;
 /** Yielded first, to tell `readBlob` that the bytes have begun to arrive. */
-const begun = new Uint8Array();
+const startMarker = new Uint8Array();
 
 /** Verified bytes of a blob there. */
-export async function readBlob(lines: PeerLines, asked: AskedRange): Promise<AsyncIterable<Uint8Array>> {
-  asked.signal.throwIfAborted();
-  const isStream = asked.end - asked.start > maxSharedBytes && lines.streams < mostStreams;
-  const pieces = isStream ? streamOf(lines, asked) : partsOf(lines, asked);
+export async function readBlob(pool: ConnectionPool, request: RangeRequest): Promise<AsyncIterable<Uint8Array>> {
+  request.signal.throwIfAborted();
+  const isStream = request.end - request.start > maxSharedBytes && pool.activeReadStreams < maxStreams;
+  const pieces = isStream ? readAsStream(pool, request) : readInParts(pool, request);
   await pieces.next(); // what cannot be read at all is told at once
   return pieces;
 }
 
-async function* partsOf(
-  lines: PeerLines,
-  { blobId, start, end, signal }: AskedRange,
+async function* readInParts(
+  pool: ConnectionPool,
+  { blobId, start, end, signal }: RangeRequest,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const partAt = (at: number) => {
+  const readPartAt = (offset: number) => {
     // Blocks are verified whole.
-    const border = at - (at % blockBytes) + blockBytes;
-    const part = { blobId, start: at, end: end - at <= maxSharedBytes ? end : border };
-    return unlessAborted(signal, readWhole(lines, "shared", part));
+    const blockEnd = offset - (offset % blockBytes) + blockBytes;
+    const part = { blobId, start: offset, end: end - offset <= maxSharedBytes ? end : blockEnd };
+    return unlessAborted(signal, readBuffered(pool, "shared", part));
   };
-  let part = await partAt(start);
-  yield begun;
+  let part = await readPartAt(start);
+  yield startMarker;
   yield part;
-  for (let at = start + part.length; at < end; at += part.length) {
+  for (let offset = start + part.length; offset < end; offset += part.length) {
     try {
-      part = await partAt(at);
+      part = await readPartAt(offset);
     } catch (error) {
-      throw signal.aborted ? error : brokenOff(lines.peer, error);
+      throw signal.aborted ? error : interruptedReadError(pool.peer, error);
     }
     yield part;
   }
 }
 
-async function* streamOf(
-  lines: PeerLines,
-  { blobId, start, end, signal }: AskedRange,
+async function* readAsStream(
+  pool: ConnectionPool,
+  { blobId, start, end, signal }: RangeRequest,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const { peer, deadlines } = lines;
+  const { peer, deadlines } = pool;
   let exchange: Exchange | undefined;
   const abort = () => exchange?.abandon(signal.reason);
-  let endSigns = () => {};
-  let leftBytes = end - start;
-  let hasBegun = false;
-  lines.streams += 1;
+  let stopKeepAlive = () => {};
+  let remainingBytes = end - start;
+  let hasStarted = false;
+  pool.activeReadStreams += 1;
   try {
-    exchange = await lines.begin("own", "read", [blobId, start, end, false]);
+    exchange = await pool.startCall("own", "read", [blobId, start, end, false]);
     signal.addEventListener("abort", abort);
     if (signal.aborted) abort();
     // A slow client may take minutes for what is on the way, during which the peer can send nothing.
-    endSigns = exchange.giveSigns();
+    stopKeepAlive = exchange.startKeepAlive();
     const pieces = exchange.pieces();
-    const next = (from: Exchange) => from.within(deadlines.progressMs, "sends no bytes", pieces.next());
+    const next = (from: Exchange) => from.withTimeout(deadlines.progressMs, "sends no bytes", pieces.next());
     let piece = await next(exchange);
-    hasBegun = true;
-    yield begun;
-    for (; piece.done !== true && leftBytes >= 0; piece = await next(exchange)) {
-      leftBytes -= piece.value.length;
-      if (leftBytes >= 0) yield piece.value;
+    hasStarted = true;
+    yield startMarker;
+    for (; piece.done !== true && remainingBytes >= 0; piece = await next(exchange)) {
+      remainingBytes -= piece.value.length;
+      if (remainingBytes >= 0) yield piece.value;
     }
-    if (leftBytes !== 0) throw new Error(`it sent ${end - start - leftBytes} of ${end - start} bytes`);
+    if (remainingBytes !== 0) throw new Error(`it sent ${end - start - remainingBytes} of ${end - start} bytes`);
   } catch (error) {
-    throw !hasBegun || signal.aborted ? error : brokenOff(peer, error);
+    throw !hasStarted || signal.aborted ? error : interruptedReadError(peer, error);
   } finally {
-    lines.streams -= 1;
-    endSigns();
+    pool.activeReadStreams -= 1;
+    stopKeepAlive();
     signal.removeEventListener("abort", abort);
-    exchange?.abandon(unreachable(`node ${peer}`, "its answer is not read any more"));
+    exchange?.abandon(unreachableError(`node ${peer}`, "its answer is not read any more"));
   }
 }
 
 /** The error for a replica that fails in the middle: the bytes before were right, and another holder can continue. */
-function brokenOff(peer: NodeId, error: unknown): unknown {
-  return hasCode(error, "peer-unreachable") ? error : unreachable(`node ${peer}`, error);
+function interruptedReadError(peer: NodeId, error: unknown): unknown {
+  return hasCode(error, "peer-unreachable") ? error : unreachableError(`node ${peer}`, error);
 }
 
 /** Small blobs from there, each whole and verified, or why not, in their order. */
 export async function* readBlobs(
-  lines: PeerLines,
-  blobs: readonly BlobFacts[],
+  pool: ConnectionPool,
+  blobs: readonly BlobInfo[],
   signal: AbortSignal,
 ): AsyncGenerator<BlobRead> {
-  const reading: Promise<BlobRead>[] = [];
-  for (let next = 0; next < blobs.length || reading.length > 0; ) {
-    for (const { blobId, sizeBytes } of blobs.slice(next, next + readsAhead - reading.length)) {
-      const read = readWhole(lines, "copies", { blobId, start: 0, end: sizeBytes });
-      const known = read.then((bytes) => ({ bytes }), failedAlone);
-      known.catch(() => undefined); // its turn may never come
-      reading.push(known);
+  const pending: Promise<BlobRead>[] = [];
+  for (let next = 0; next < blobs.length || pending.length > 0; ) {
+    for (const { blobId, sizeBytes } of blobs.slice(next, next + readsAhead - pending.length)) {
+      const read = readBuffered(pool, "copies", { blobId, start: 0, end: sizeBytes });
+      const result = read.then((bytes) => ({ bytes }), toFailedRead);
+      result.catch(() => undefined); // its turn may never come
+      pending.push(result);
       next += 1;
     }
-    const first = reading.shift();
+    const first = pending.shift();
     if (first !== undefined) yield await unlessAborted(signal, first);
   }
 }
 
-function failedAlone(error: unknown): BlobRead {
+function toFailedRead(error: unknown): BlobRead {
   if (hasCode(error, "blob-not-found") || hasCode(error, "blob-damaged") || hasCode(error, "peer-refused"))
     return { failed: error.code as "blob-not-found" | "blob-damaged" | "peer-refused" };
   throw error;
 }
 
-async function readWhole(
-  lines: PeerLines,
-  use: LineUse,
-  { blobId, start, end }: Omit<AskedRange, "signal">,
+async function readBuffered(
+  pool: ConnectionPool,
+  kind: ConnectionKind,
+  { blobId, start, end }: Omit<RangeRequest, "signal">,
 ): Promise<Buffer> {
-  const { bytes } = await lines.ask(use, "read", [blobId, start, end, true]);
-  if (bytes.length !== end - start) throw refusedAnswer(lines.peer, "answer to a read");
+  const { bytes } = await pool.call(kind, "read", [blobId, start, end, true]);
+  if (bytes.length !== end - start) throw malformedResponse(pool.peer, "answer to a read");
   return bytes;
 }
 
 /** `[blob id, start, end, whether all of it at once]`: verified before its first byte leaves, or piece by piece. */
-export const serveRead: Serve = async ({ args, exchange, services }) => {
-  const [id, start, end, isWholeAsked] = Array.isArray(args) ? (args as readonly unknown[]) : [];
-  if (!isWhole(start) || !isWhole(end) || start > end || (isWholeAsked === true && end - start > maxWholeBytes))
-    throw malformed("a range of a blob");
-  const blobId = blobIdOf(id);
-  const all: Uint8Array[] = [];
+export const serveRead: CallHandler = async ({ args, exchange, services }) => {
+  const [id, start, end, wantsBuffered] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  if (
+    !isNonNegativeInteger(start) ||
+    !isNonNegativeInteger(end) ||
+    start > end ||
+    (wantsBuffered === true && end - start > maxBufferedReadBytes)
+  )
+    throw malformedCall("a range of a blob");
+  const blobId = decodeBlobId(id);
+  const buffered: Uint8Array[] = [];
   let readBytes = 0;
   try {
-    const isAtOnce = isWholeAsked === true;
-    const chunks = await services.holder.read(blobId, { start, end }, isAtOnce ? undefined : services.buffers);
+    const isBuffered = wantsBuffered === true;
+    const chunks = await services.holder.read(blobId, { start, end }, isBuffered ? undefined : services.buffers);
     try {
-      exchange.gone.throwIfAborted();
+      exchange.signal.throwIfAborted();
       for await (const chunk of chunks) {
         readBytes += chunk.length;
-        if (isAtOnce) all.push(chunk);
+        if (isBuffered) buffered.push(chunk);
         // The next chunk may use the same buffer, so this one must have left.
         else
-          for (let at = 0; at < chunk.length; at += pieceBytes)
-            await exchange.send(chunk.subarray(at, at + pieceBytes));
+          for (let offset = 0; offset < chunk.length; offset += pieceBytes)
+            await exchange.send(chunk.subarray(offset, offset + pieceBytes));
       }
     } finally {
       // The peer left while the file was being opened: no read has begun that would close it.
       await chunks[Symbol.asyncIterator]().return?.();
     }
   } catch (error) {
-    if (!exchange.gone.aborted) reportLoss(services, blobId, error);
+    if (!exchange.signal.aborted) reportLoss(services, blobId, error);
     throw error;
   }
   invariant(readBytes === end - start, () => `the holder read ${readBytes} of ${end - start} bytes`);
-  return { bytes: all };
+  return { bytes: buffered };
 };

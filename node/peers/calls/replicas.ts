@@ -1,94 +1,108 @@
 import { type BlobId, type NodeId, parseNodeId, type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { SmallBlob } from "../../storage/types.ts";
-import type { PeerLines } from "../call-lines.ts";
-import { malformed, type Serve } from "../serving.ts";
+import type { ConnectionPool } from "../call-lines.ts";
+import { type CallHandler, malformedCall } from "../serving.ts";
 import { maxBlobsPerRead } from "../types.ts";
-import { blobIdOf, factsOf, isWhole, listOf, refusedAnswer, rowOf, stagedBy } from "./values.ts";
+import {
+  decodeBlobId,
+  decodeBlobInfo,
+  decodeList,
+  decodeStaged,
+  encodeBlobInfo,
+  isNonNegativeInteger,
+  malformedResponse,
+} from "./values.ts";
 
 /**
  * Stores small blobs there, many in one call: facts of each, then the bytes of all. Besides come their checksums, null for none. One
  * result each, in order; undefined: it arrived damaged.
  */
-export async function store(lines: PeerLines, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]> {
-  const rows = blobs.map(({ facts }) => rowOf(facts));
-  const besides = blobs.map(({ checksum }) => checksum ?? null);
-  const { args } = await lines.ask("shared", "store", rows, { besides, bytes: blobs.map(({ bytes }) => bytes) });
-  if (!Array.isArray(args) || args.length !== blobs.length) throw refusedAnswer(lines.peer, "answer to a batch");
-  return args.map((number: unknown) => (isWhole(number) ? staged(number) : undefined));
+export async function store(
+  pool: ConnectionPool,
+  blobs: readonly SmallBlob[],
+): Promise<readonly (Staged | undefined)[]> {
+  const rows = blobs.map(({ info }) => encodeBlobInfo(info));
+  const extra = blobs.map(({ checksum }) => checksum ?? null);
+  const { args } = await pool.call("shared", "store", rows, { extra, bytes: blobs.map(({ bytes }) => bytes) });
+  if (!Array.isArray(args) || args.length !== blobs.length) throw malformedResponse(pool.peer, "answer to a batch");
+  return args.map((number: unknown) => (isNonNegativeInteger(number) ? staged(number) : undefined));
 }
 
-export const serveStore: Serve = async ({ args, besides, bytes, services }) => {
-  const all = listOf(args, factsOf);
-  const checksums: readonly unknown[] = Array.isArray(besides) ? besides : [];
-  let at = 0;
-  const blobs = all.map((facts, each) => {
-    const checksum = checksums[each];
-    const own = bytes.subarray(at, (at += facts.sizeBytes));
-    return { facts, bytes: own, checksum: isWhole(checksum) ? checksum : undefined };
+export const serveStore: CallHandler = async ({ args, extra, bytes, services }) => {
+  const infos = decodeList(args, decodeBlobInfo);
+  const checksums: readonly unknown[] = Array.isArray(extra) ? extra : [];
+  let offset = 0;
+  const blobs = infos.map((info, index) => {
+    const checksum = checksums[index];
+    const blobBytes = bytes.subarray(offset, (offset += info.sizeBytes));
+    return { info, bytes: blobBytes, checksum: isNonNegativeInteger(checksum) ? checksum : undefined };
   });
-  if (at !== bytes.length) throw malformed("blobs of so many bytes");
+  if (offset !== bytes.length) throw malformedCall("blobs of so many bytes");
   const results = await services.holder.storeSmall(blobs);
   invariant(results.length === blobs.length, () => `${results.length} results of ${blobs.length} blobs`);
   return { args: results.map((result) => ("staged" in result ? result.staged : null)) };
 };
 
 /** Removes blobs that no command can name any more. */
-export async function discard(lines: PeerLines, blobIds: readonly BlobId[]): Promise<void> {
-  for (let at = 0; at < blobIds.length; at += maxDiscardedAtOnce)
-    await lines.ask("shared", "discard", blobIds.slice(at, at + maxDiscardedAtOnce));
+export async function discard(pool: ConnectionPool, blobIds: readonly BlobId[]): Promise<void> {
+  for (let offset = 0; offset < blobIds.length; offset += maxDiscardBatch)
+    await pool.call("shared", "discard", blobIds.slice(offset, offset + maxDiscardBatch));
 }
 
-export const serveDiscard: Serve = async ({ args, services }) => {
-  await services.holder.discard(listOf(args, blobIdOf));
+export const serveDiscard: CallHandler = async ({ args, services }) => {
+  await services.holder.discard(decodeList(args, decodeBlobId));
   return {};
 };
 
 /** Has the peer read its replicas to their end; returns whether each is whole, in the order of `blobs`. */
-export async function prove(
-  lines: PeerLines,
-  blobs: readonly BlobFacts[],
+export async function verify(
+  pool: ConnectionPool,
+  blobs: readonly BlobInfo[],
   signal: AbortSignal,
 ): Promise<readonly (boolean | null)[]> {
-  const { args } = await lines.ask("own", "prove", blobs.map(rowOf), { isLong: true, signal });
-  const isProof =
+  const { args } = await pool.call("own", "prove", blobs.map(encodeBlobInfo), { isLong: true, signal });
+  const isValid =
     Array.isArray(args) &&
     args.length === blobs.length &&
-    args.every((each) => each === null || typeof each === "boolean");
-  if (!isProof) throw refusedAnswer(lines.peer, "proof");
+    args.every((verdict) => verdict === null || typeof verdict === "boolean");
+  if (!isValid) throw malformedResponse(pool.peer, "proof");
   return args as readonly (boolean | null)[];
 }
 
-export const serveProve: Serve = async ({ args, exchange, services }) => {
-  const blobs = listOf(args, factsOf);
-  if (blobs.length > maxBlobsPerRead) throw malformed(`at most ${maxBlobsPerRead} blobs`);
-  return { args: await services.prove(blobs, exchange.gone) };
+export const serveVerify: CallHandler = async ({ args, exchange, services }) => {
+  const blobs = decodeList(args, decodeBlobInfo);
+  if (blobs.length > maxBlobsPerRead) throw malformedCall(`at most ${maxBlobsPerRead} blobs`);
+  return { args: await services.prove(blobs, exchange.signal) };
 };
 
 /** Asks the peer to copy the blob from `from`; resolves once it is durable there. */
-export async function askToPull(lines: PeerLines, from: NodeId, facts: BlobFacts): Promise<Staged> {
-  return stagedBy(lines.peer, (await lines.ask("own", "pull", [from, rowOf(facts)], { isLong: true })).args);
+export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<Staged> {
+  return decodeStaged(pool.peer, (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args);
 }
 
-export const servePull: Serve = async ({ args, services }) => {
-  const [node, facts] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+export const servePull: CallHandler = async ({ args, services }) => {
+  const [node, info] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   const from = typeof node === "string" ? parseNodeId(node) : undefined;
-  if (from === undefined) throw malformed("a node");
-  return { args: await services.holder.pull(from, factsOf(facts)) };
+  if (from === undefined) throw malformedCall("a node");
+  return { args: await services.holder.pull(from, decodeBlobInfo(info)) };
 };
 
 /** Asks the peer to make a blob with the bytes of its own replica of `source`; resolves once it is durable there. */
-export async function askToCopy(lines: PeerLines, source: BlobId, facts: BlobFacts): Promise<Staged> {
-  const use = facts.sizeBytes <= quickBytes ? "shared" : "own";
-  return stagedBy(lines.peer, (await lines.ask(use, "copy", [source, rowOf(facts)], { isLong: true })).args);
+export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<Staged> {
+  const kind = info.sizeBytes <= maxSharedCopyBytes ? "shared" : "own";
+  return decodeStaged(
+    pool.peer,
+    (await pool.call(kind, "copy", [source, encodeBlobInfo(info)], { isLong: true })).args,
+  );
 }
 
-export const serveCopy: Serve = async ({ args, services }) => {
-  const [source, facts] = Array.isArray(args) ? (args as readonly unknown[]) : [];
-  return { args: await services.holder.copy(blobIdOf(source), factsOf(facts)) };
+export const serveCopy: CallHandler = async ({ args, services }) => {
+  const [source, info] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  return { args: await services.holder.copy(decodeBlobId(source), decodeBlobInfo(info)) };
 };
 
 /** Of so few bytes a copy is ready about as soon as any short call. */
-const quickBytes = 256 * 1024;
-const maxDiscardedAtOnce = 10_000;
+const maxSharedCopyBytes = 256 * 1024;
+const maxDiscardBatch = 10_000;

@@ -1,15 +1,22 @@
 import type { Clock } from "../../base/clock.ts";
 import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { free } from "../../base/passing-bytes.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import { freeBuffer } from "../../base/passing-bytes.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { BlobSink } from "../../storage/holder.ts";
-import type { PeerDeadlines, PeerLines } from "../call-lines.ts";
+import type { ConnectionPool, PeerDeadlines } from "../call-lines.ts";
 import type { Exchange } from "../exchange.ts";
-import { frameHeadBytes } from "../frames.ts";
-import { unreachable } from "../handshake.ts";
-import { malformed, type Serve } from "../serving.ts";
-import { blobIdOf, factsOf, isWhole, refusedAnswer, rowOf, stagedBy } from "./values.ts";
+import { frameHeaderBytes } from "../frames.ts";
+import { unreachableError } from "../handshake.ts";
+import { type CallHandler, malformedCall } from "../serving.ts";
+import {
+  decodeBlobId,
+  decodeBlobInfo,
+  decodeStaged,
+  encodeBlobInfo,
+  isNonNegativeInteger,
+  malformedResponse,
+} from "./values.ts";
 
 /**
  * Sends a blob to a peer's disk. With its id come two things that some older peers do not look at: eight bytes that say how large it will be,
@@ -22,79 +29,79 @@ export class RemoteSink implements BlobSink {
   readonly #exchange: Exchange;
   readonly #deadlines: PeerDeadlines;
   readonly #clock: Clock;
-  readonly #endSigns: () => void;
+  readonly #stopKeepAlive: () => void;
   #commitStarted = false;
 
   /** Resolves once the holder is ready to store. @throws {DepositoError} `peer-unreachable`, `not-enough-space`, … */
   static async open(
-    lines: PeerLines,
-    { blobId, ...announced }: Announced & { readonly blobId: BlobId },
+    pool: ConnectionPool,
+    { blobId, ...header }: SinkHeader & { readonly blobId: BlobId },
     clock: Clock,
   ): Promise<RemoteSink> {
-    const exchange = await lines.begin("own", "sink", blobId, { bytes: encodeAnnounced(announced) });
-    const ready = exchange.within(lines.deadlines.progressMs, "did not take the blob", exchange.pieces().next());
-    if ((await ready).done === true) throw refusedAnswer(lines.peer, "answer to a new blob");
-    return new RemoteSink(exchange, lines, clock);
+    const exchange = await pool.startCall("own", "sink", blobId, { bytes: encodeSinkHeader(header) });
+    const ready = exchange.withTimeout(pool.deadlines.progressMs, "did not take the blob", exchange.pieces().next());
+    if ((await ready).done === true) throw malformedResponse(pool.peer, "answer to a new blob");
+    return new RemoteSink(exchange, pool, clock);
   }
 
-  private constructor(exchange: Exchange, { peer, deadlines }: PeerLines, clock: Clock) {
+  private constructor(exchange: Exchange, { peer, deadlines }: ConnectionPool, clock: Clock) {
     this.node = peer;
     this.#exchange = exchange;
     this.#deadlines = deadlines;
     this.#clock = clock;
     // A slow client may take minutes for the next piece, and one of many waits as long for its turn.
-    this.#endSigns = exchange.giveSigns();
+    this.#stopKeepAlive = exchange.startKeepAlive();
   }
 
   async write(chunks: readonly Uint8Array[]): Promise<void> {
     invariant(!this.#commitStarted, () => `write to a blob on ${this.node} after its commit`);
     const { progressMs } = this.#deadlines;
-    await this.#exchange.within(progressMs, "takes no bytes", this.#exchange.send(...chunks));
+    await this.#exchange.withTimeout(progressMs, "takes no bytes", this.#exchange.send(...chunks));
   }
 
-  async commit(facts: BlobFacts, checksum?: number): Promise<Staged> {
+  async commit(info: BlobInfo, checksum?: number): Promise<Staged> {
     invariant(!this.#commitStarted, () => `second commit of a blob on ${this.node}`);
     this.#commitStarted = true;
-    this.#endSigns();
-    this.#exchange.end(rowOf(facts), checksum === undefined ? [] : [encodeChecksum(checksum)]);
+    this.#stopKeepAlive();
+    this.#exchange.end(encodeBlobInfo(info), checksum === undefined ? [] : [encodeChecksum(checksum)]);
     const { commitMs, progressMs } = this.#deadlines;
-    const cancel = this.#clock.after(commitMs, () => this.#giveUp("does not make the blob durable"));
+    const cancel = this.#clock.after(commitMs, () => this.#abandon("does not make the blob durable"));
     try {
-      const { args } = await this.#exchange.within(progressMs, "is silent", this.#exchange.last, true);
-      return stagedBy(this.node, args);
+      const { args } = await this.#exchange.withTimeout(progressMs, "is silent", this.#exchange.finalMessage, true);
+      return decodeStaged(this.node, args);
     } finally {
       cancel();
     }
   }
 
   async abort(): Promise<void> {
-    this.#giveUp("the blob was given up");
+    this.#abandon("the blob was given up");
   }
 
-  #giveUp(why: string): void {
-    this.#endSigns();
-    this.#exchange.abandon(unreachable(`node ${this.node}`, why));
+  #abandon(reason: string): void {
+    this.#stopKeepAlive();
+    this.#exchange.abandon(unreachableError(`node ${this.node}`, reason));
   }
 }
 
 /** What is said of a blob before it comes. */
-interface Announced {
+interface SinkHeader {
   readonly expectedBytes: number | undefined;
   readonly hasChecksum: boolean;
 }
 
-function encodeAnnounced({ expectedBytes, hasChecksum }: Announced): readonly Buffer[] {
+function encodeSinkHeader({ expectedBytes, hasChecksum }: SinkHeader): readonly Buffer[] {
   const size = Buffer.alloc(expectedBytes === undefined ? 0 : sizeLength);
   if (expectedBytes !== undefined) size.writeBigUInt64BE(BigInt(expectedBytes));
   return [size, Buffer.alloc(hasChecksum ? 1 : 0)];
 }
 
 /** Of an older node, nothing. */
-function decodeAnnounced(bytes: Buffer): Announced {
+function decodeSinkHeader(bytes: Buffer): SinkHeader {
   const hasChecksum = bytes.length % sizeLength === 1;
   if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum };
   const expectedBytes = Number(bytes.readBigUInt64BE());
-  if (!isWhole(expectedBytes)) throw malformed("the size of a blob");
+  if (!isNonNegativeInteger(expectedBytes)) throw malformedCall("the size of a blob");
   return { expectedBytes, hasChecksum };
 }
 
@@ -111,20 +118,20 @@ function decodeChecksum(bytes: Buffer): number | undefined {
 const sizeLength = 8;
 const checksumLength = 4;
 
-export const serveSink: Serve = async ({ args, bytes, exchange, services }) => {
-  const blobId = blobIdOf(args);
-  const { expectedBytes, hasChecksum } = decodeAnnounced(bytes);
+export const serveSink: CallHandler = async ({ args, bytes, exchange, services }) => {
+  const blobId = decodeBlobId(args);
+  const { expectedBytes, hasChecksum } = decodeSinkHeader(bytes);
   const sink = await services.holder.openSink(blobId, expectedBytes, hasChecksum);
   try {
     await exchange.send();
     for await (const piece of exchange.pieces()) {
       await sink.write([piece]);
-      free(piece, frameHeadBytes);
+      freeBuffer(piece, frameHeaderBytes);
     }
-    const last = await exchange.last;
-    const facts = factsOf(last.args);
-    if (facts.blobId !== blobId) throw malformed("the blob that was begun");
-    return { args: await sink.commit(facts, decodeChecksum(last.bytes)) };
+    const last = await exchange.finalMessage;
+    const info = decodeBlobInfo(last.args);
+    if (info.blobId !== blobId) throw malformedCall("the blob that was begun");
+    return { args: await sink.commit(info, decodeChecksum(last.bytes)) };
   } catch (error) {
     await sink.abort();
     throw error;

@@ -1,51 +1,51 @@
 import { crc32 } from "node:zlib";
 import { logIndex, term as parseTerm } from "../../base/ids.ts";
 import { ByteReader, ByteWriter } from "../bytes.ts";
-import type { PeerLines } from "../call-lines.ts";
-import { unreachable } from "../handshake.ts";
-import { malformed, type Serve } from "../serving.ts";
+import type { ConnectionPool } from "../call-lines.ts";
+import { unreachableError } from "../handshake.ts";
+import { type CallHandler, malformedCall } from "../serving.ts";
 import type { HeldRange, SnapshotChunk, SnapshotCursor } from "../types.ts";
 
 /** The next chunk of the catalog there. */
-export async function pullSnapshot(lines: PeerLines, at: SnapshotCursor | undefined): Promise<SnapshotChunk> {
-  const held = at?.held?.map(({ through, digest }) => [through, digest]);
-  const { args, bytes } = await lines.ask("own", "snapshot", at && [at.session, at.after, held]);
+export async function pullSnapshot(pool: ConnectionPool, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
+  const held = cursor?.held?.map(({ through, digest }) => [through, digest]);
+  const { args, bytes } = await pool.call("own", "snapshot", cursor && [cursor.session, cursor.after, held]);
   const chunk = decodeSnapshotChunk(bytes);
   // Thrown as a broken connection, so that the chunk is asked for again.
-  if (chunk === undefined) throw unreachable(`node ${lines.peer}`, "a snapshot chunk arrived damaged");
-  return { ...chunk, ...comparedIn(args) };
+  if (chunk === undefined) throw unreachableError(`node ${pool.peer}`, "a snapshot chunk arrived damaged");
+  return { ...chunk, ...parseComparison(args) };
 }
 
 /**
  * `[session, last key, ranges that the caller has after it as [last key, digest]]`, or null to begin. The answer is the chunk, and
  * `[key up to which it goes, numbers of the ranges that are the same]`. Older nodes neither ask nor answer so, and pass it over.
  */
-export const serveSnapshot: Serve = async ({ caller, args, services }) => {
+export const serveSnapshot: CallHandler = async ({ caller, args, services }) => {
   const [session, after, held] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   // Sessions are 16 random bytes in hexadecimal.
   const isCursor = typeof session === "string" && /^[0-9a-f]{32}$/.test(session) && after instanceof Uint8Array;
-  if (args !== null && !isCursor) throw malformed("a place in a snapshot");
+  if (args !== null && !isCursor) throw malformedCall("a place in a snapshot");
   const chunk = await services.snapshots.chunk(
     caller.nodeId,
-    isCursor ? { session, after, held: heldIn(held) } : undefined,
+    isCursor ? { session, after, held: parseHeldRanges(held) } : undefined,
   );
   return { args: [chunk.through, chunk.same], bytes: [encodeSnapshotChunk(chunk)] };
 };
 
-function heldIn(told: unknown): readonly HeldRange[] {
-  if (!Array.isArray(told)) return [];
-  return told.map((range: unknown) => {
+function parseHeldRanges(value: unknown): readonly HeldRange[] {
+  if (!Array.isArray(value)) return [];
+  return value.map((range: unknown) => {
     const [through, digest] = Array.isArray(range) ? (range as readonly unknown[]) : [];
-    if (!(through instanceof Uint8Array) || typeof digest !== "string") throw malformed("ranges of a catalog");
+    if (!(through instanceof Uint8Array) || typeof digest !== "string") throw malformedCall("ranges of a catalog");
     return { through, digest };
   });
 }
 
 /** Damage here shows in the digest of the whole catalog. */
-function comparedIn(told: unknown): Pick<SnapshotChunk, "through" | "same"> {
-  const [through, same] = Array.isArray(told) ? (told as readonly unknown[]) : [];
+function parseComparison(value: unknown): Pick<SnapshotChunk, "through" | "same"> {
+  const [through, same] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (!(through instanceof Uint8Array)) return {};
-  return { through, same: Array.isArray(same) ? same.filter((at) => Number.isSafeInteger(at)) : [] };
+  return { through, same: Array.isArray(same) ? same.filter((index) => Number.isSafeInteger(index)) : [] };
 }
 
 /**
@@ -56,7 +56,7 @@ function comparedIn(told: unknown): Pick<SnapshotChunk, "through" | "same"> {
  */
 export function encodeSnapshotChunk(chunk: SnapshotChunk): Buffer {
   const writer = new ByteWriter().u32(0).u8(chunk.last ? 1 : 0);
-  writer.raw(Buffer.from(chunk.session, "hex")).whole(chunk.applied).whole(chunk.term).u32(chunk.rows.length);
+  writer.raw(Buffer.from(chunk.session, "hex")).u64(chunk.applied).u64(chunk.term).u32(chunk.rows.length);
   for (const { key, value } of chunk.rows) writer.u32(key.length).u32(value.length).raw(key).raw(value);
   const bytes = writer.finish();
   bytes.writeUInt32BE(crc32(bytes.subarray(4)), 0);
@@ -73,12 +73,12 @@ export function decodeSnapshotChunk(bytes: Buffer): SnapshotChunk | undefined {
   if (reader.failed || crc32(bytes.subarray(4)) !== checksum) return undefined;
   const last = (reader.u8() & 1) === 1;
   const session = reader.raw(16).toString("hex");
-  const applied = logIndex(reader.whole());
-  const term = parseTerm(reader.whole());
+  const applied = logIndex(reader.u64());
+  const term = parseTerm(reader.u64());
   const count = reader.u32();
   if (count * 8 > reader.remaining) return undefined;
   const rows: { key: Uint8Array; value: Uint8Array }[] = [];
-  for (let at = 0; at < count && !reader.failed; at += 1) {
+  for (let index = 0; index < count && !reader.failed; index += 1) {
     const keyBytes = reader.u32();
     const valueBytes = reader.u32();
     rows.push({ key: reader.raw(keyBytes), value: reader.raw(valueBytes) });

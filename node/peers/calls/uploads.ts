@@ -1,90 +1,90 @@
 import { z } from "zod";
 import { parseClientId, parseUploadId } from "../../base/ids.ts";
-import { parsed } from "../../base/parsed.ts";
-import { passed } from "../../base/passing-bytes.ts";
-import type { SecretMark } from "../../catalog/secret-mark.ts";
+import { idSchema } from "../../base/parsed.ts";
+import { freeTransient } from "../../base/passing-bytes.ts";
+import type { SecretFingerprint } from "../../catalog/secret-mark.ts";
 import {
   checksumAlgorithms,
   parseUploadState,
   type UploadHolder,
   type UploadState,
 } from "../../storage/uploads/upload-holder.ts";
-import { uploadFacts } from "../../storage/uploads/upload-record.ts";
-import { answerTo, type PeerLines } from "../call-lines.ts";
+import { uploadInfo } from "../../storage/uploads/upload-record.ts";
+import { awaitResponse, type ConnectionPool } from "../call-lines.ts";
 import type { Exchange } from "../exchange.ts";
-import { malformed, type Serve } from "../serving.ts";
-import { refusedAnswer } from "./values.ts";
+import { type CallHandler, malformedCall } from "../serving.ts";
+import { malformedResponse } from "./values.ts";
 
 /** The uploads that a peer keeps. */
-export function remoteUploads(lines: PeerLines): UploadHolder {
-  const { commitMs, progressMs } = lines.deadlines;
-  const stateAfter = async (exchange: Exchange, limitMs: number, signal?: AbortSignal): Promise<UploadState> => {
-    const state = parseUploadState((await answerTo(exchange, limitMs, { isLong: true, signal })).args);
-    if (state === undefined) throw refusedAnswer(lines.peer, "state of an upload");
+export function remoteUploads(pool: ConnectionPool): UploadHolder {
+  const { commitMs, progressMs } = pool.deadlines;
+  const awaitState = async (exchange: Exchange, timeoutMs: number, signal?: AbortSignal): Promise<UploadState> => {
+    const state = parseUploadState((await awaitResponse(exchange, timeoutMs, { isLong: true, signal })).args);
+    if (state === undefined) throw malformedResponse(pool.peer, "state of an upload");
     return state;
   };
   return {
     create: async (facts, left, provenBy) =>
-      await stateAfter(await lines.begin("own", "create-upload", { facts, provenBy }), progressMs, left),
-    look: async (upload) => await stateAfter(await lines.begin("shared", "look-at-upload", upload), progressMs),
-    append: async (upload, { bytes, left, ...part }) => {
-      const exchange = await lines.begin("own", "append-to-upload", { ...upload, ...part });
+      await awaitState(await pool.startCall("own", "create-upload", { facts, provenBy }), progressMs, left),
+    status: async (upload) => await awaitState(await pool.startCall("shared", "look-at-upload", upload), progressMs),
+    append: async (upload, { bytes, signal, ...part }) => {
+      const exchange = await pool.startCall("own", "append-to-upload", { ...upload, ...part });
       try {
         for await (const chunk of bytes) {
-          if (exchange.isEnded) break;
-          await exchange.within(commitMs, "takes no bytes", exchange.send(chunk));
-          passed([chunk]);
+          if (exchange.hasPeerFinished) break;
+          await exchange.withTimeout(commitMs, "takes no bytes", exchange.send(chunk));
+          freeTransient([chunk]);
         }
         exchange.end(null);
       } catch (error) {
         // An answer of the peer matters more than an error of the bytes.
-        if (!exchange.isEnded) exchange.abandon(error as Error);
+        if (!exchange.hasPeerFinished) exchange.abandon(error as Error);
       }
-      return await stateAfter(exchange, commitMs, left);
+      return await awaitState(exchange, commitMs, signal);
     },
-    remove: async (upload) => void (await lines.ask("shared", "remove-upload", upload)),
+    remove: async (upload) => void (await pool.call("shared", "remove-upload", upload)),
   };
 }
 
-export const serveCreateUpload: Serve = async ({ args, exchange, services }) => {
-  const { facts, provenBy } = read(creation, args);
-  return { args: await services.uploads.create(facts, exchange.gone, provenBy) };
+export const serveCreateUpload: CallHandler = async ({ args, exchange, services }) => {
+  const { facts, provenBy } = parseArgs(createArgs, args);
+  return { args: await services.uploads.create(facts, exchange.signal, provenBy) };
 };
 
-export const serveLookAtUpload: Serve = async ({ args, services }) => ({
-  args: await services.uploads.look(read(key, args)),
+export const serveGetUpload: CallHandler = async ({ args, services }) => ({
+  args: await services.uploads.status(parseArgs(uploadKey, args)),
 });
 
-export const serveAppendToUpload: Serve = async ({ args, exchange, services }) => {
-  const { offset, checksum, provenBy, ...upload } = read(partOfUpload, args);
+export const serveAppendToUpload: CallHandler = async ({ args, exchange, services }) => {
+  const { offset, checksum, provenBy, ...upload } = parseArgs(appendArgs, args);
   // A client whose connection breaks before the last byte has not left: what arrived is kept.
-  const left = new AbortController();
-  exchange.gone.addEventListener("abort", () => {
-    if (exchange.isEnded) left.abort();
+  const aborter = new AbortController();
+  exchange.signal.addEventListener("abort", () => {
+    if (exchange.hasPeerFinished) aborter.abort();
   });
-  const part = { offset, checksum, provenBy, bytes: exchange.pieces(), left: left.signal };
+  const part = { offset, checksum, provenBy, bytes: exchange.pieces(), signal: aborter.signal };
   return { args: await services.uploads.append(upload, part) };
 };
 
-export const serveRemoveUpload: Serve = async ({ args, services }) => {
-  await services.uploads.remove(read(key, args));
+export const serveRemoveUpload: CallHandler = async ({ args, services }) => {
+  await services.uploads.remove(parseArgs(uploadKey, args));
   return {};
 };
 
-function read<T>(schema: z.ZodType<T>, args: unknown): T {
+function parseArgs<T>(schema: z.ZodType<T>, args: unknown): T {
   const { data } = schema.safeParse(args);
-  if (data === undefined) throw malformed("an upload, or a part of one");
+  if (data === undefined) throw malformedCall("an upload, or a part of one");
   return data;
 }
 
 const provenBy = z
   .string()
   .regex(/^[0-9a-f]{16}$/)
-  .transform((mark) => mark as SecretMark)
+  .transform((mark) => mark as SecretFingerprint)
   .optional();
-const creation = z.object({ facts: uploadFacts, provenBy });
-const key = z.object({ clientId: parsed(parseClientId), uploadId: parsed(parseUploadId) });
-const partOfUpload = key.extend({
+const createArgs = z.object({ facts: uploadInfo, provenBy });
+const uploadKey = z.object({ clientId: idSchema(parseClientId), uploadId: idSchema(parseUploadId) });
+const appendArgs = uploadKey.extend({
   provenBy,
   offset: z.int().min(0),
   checksum: z.object({ algorithm: z.enum(checksumAlgorithms), digest: z.string() }).or(z.undefined()),

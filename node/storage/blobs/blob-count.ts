@@ -1,14 +1,14 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { Pace } from "../../base/spare-time.ts";
-import type { Segments } from "./segments.ts";
-import type { Shelves } from "./shelves.ts";
+import type { Throttle } from "../../base/spare-time.ts";
+import type { SegmentStore } from "./segments.ts";
+import type { ShardStore } from "./shelves.ts";
 
-export interface BlobCountOptions {
-  readonly segments: Pick<Segments, "count">;
-  readonly shelves: Pick<Shelves, "count" | "mayHoldMore">;
+export interface BlobCounterOptions {
+  readonly segments: Pick<SegmentStore, "count">;
+  readonly shards: Pick<ShardStore, "count" | "hasUnknownBlobs">;
   readonly logger: Logger;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
   /** Left out: what the disk did not show is not counted later. */
   readonly clock: Clock | undefined;
 }
@@ -16,20 +16,20 @@ export interface BlobCountOptions {
 const recountMs = 60_000;
 
 /** Counts what lay in a blob store when it was opened, behind everything else, from its making to `close`. */
-export class BlobCount {
-  readonly #options: BlobCountOptions;
+export class BlobCounter {
+  readonly #options: BlobCounterOptions;
   #isComplete = false;
   readonly #closing = new AbortController();
   #cancel: (() => void) | undefined;
   #running: Promise<void>;
 
-  constructor(options: BlobCountOptions) {
+  constructor(options: BlobCounterOptions) {
     this.#options = options;
     this.#running = this.#countAll();
   }
 
   /** Resolves when all is counted that the disk shows now. */
-  get ended(): Promise<void> {
+  get finished(): Promise<void> {
     return this.#running;
   }
 
@@ -49,13 +49,13 @@ export class BlobCount {
 
   /** Again after a while, as long as the disk does not show all of them. */
   async #countAll(): Promise<void> {
-    const { segments, shelves, pace, clock } = this.#options;
+    const { segments, shards, throttle, clock } = this.#options;
     await this.#attempt(async () => {
-      await segments.count(pace, this.#closing.signal);
-      await shelves.count(() => this.#isClosed);
+      await segments.count(throttle, this.#closing.signal);
+      await shards.count(() => this.#isClosed);
       this.#isComplete = !this.#isClosed;
     });
-    if (this.#isClosed || (this.#isComplete && !shelves.mayHoldMore)) return;
+    if (this.#isClosed || (this.#isComplete && !shards.hasUnknownBlobs)) return;
     this.#cancel = clock?.after(recountMs, () => {
       this.#running = this.#countAll();
     });

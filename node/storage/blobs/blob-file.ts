@@ -1,6 +1,6 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { type StorageDisk, systemCode } from "../disk.ts";
+import { type StorageDisk, systemErrorCode } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 
 /** The file of one blob. */
@@ -13,16 +13,16 @@ export interface BlobFile {
 }
 
 /** @throws {DepositoError} `blob-not-found`, `storage-unreadable` */
-export async function openPath({ blobId, path, disk }: BlobFile): Promise<number> {
+export async function openBlobFile({ blobId, path, disk }: BlobFile): Promise<number> {
   try {
     return await disk.open(path, "read");
   } catch (error) {
-    if (systemCode(error) === "ENOENT") throw new DepositoError("blob-not-found", `no blob ${blobId} here`);
+    if (systemErrorCode(error) === "ENOENT") throw new DepositoError("blob-not-found", `no blob ${blobId} here`);
     throw readFailure(`blob ${blobId}`, error, "blob-damaged");
   }
 }
 
-export function lengthOf({ blobId, disk }: BlobFile, fd: number): number {
+export function fileLength({ blobId, disk }: BlobFile, fd: number): number {
   try {
     return disk.sizeOf(fd);
   } catch (error) {
@@ -38,16 +38,16 @@ export async function readExactly(
   buffer: Buffer = Buffer.allocUnsafeSlow(length),
 ): Promise<Buffer> {
   const into = buffer.subarray(0, length);
-  let got: number;
+  let bytesRead: number;
   try {
-    got = await disk.read(fd, into, position);
+    bytesRead = await disk.read(fd, into, position);
   } catch (error) {
     throw readFailure(`blob ${blobId}`, error, "blob-damaged");
   }
-  if (got < length) throw damaged(blobId, `its file ended ${length - got} bytes early`);
+  if (bytesRead < length) throw damagedError(blobId, `its file ended ${length - bytesRead} bytes early`);
   return into;
 }
 
-export function damaged(blobId: BlobId, why: string): DepositoError {
-  return new DepositoError("blob-damaged", `blob ${blobId}: ${why}`);
+export function damagedError(blobId: BlobId, reason: string): DepositoError {
+  return new DepositoError("blob-damaged", `blob ${blobId}: ${reason}`);
 }

@@ -31,17 +31,17 @@ export function createBlobMetrics(metrics: Metrics | undefined) {
 }
 
 /** Shows what the store holds. */
-export function showUsage(
+export function registerUsageGauges(
   metrics: Metrics | undefined,
   usage: () => { readonly files: number; readonly bytes: number },
 ): void {
-  const { show } = meterOf(metrics);
-  show("deposito_blobs", "Blobs on this node's disk", () => usage().files);
-  show("deposito_blob_bytes", "Plain bytes of the blobs on this node's disk", () => usage().bytes);
+  const { gauge } = meterOf(metrics);
+  gauge("deposito_blobs", "Blobs on this node's disk", () => usage().files);
+  gauge("deposito_blob_bytes", "Plain bytes of the blobs on this node's disk", () => usage().bytes);
 }
 
 /** Counts and logs a read that gave wrong bytes, or none. */
-export function noteFailedRead(
+export function recordFailedRead(
   { metrics, logger }: { readonly metrics: BlobMetrics; readonly logger: Logger },
   blobId: BlobId,
   error: DepositoError,

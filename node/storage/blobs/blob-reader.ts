@@ -1,11 +1,12 @@
-import { sizeOfAll } from "../../base/chunks.ts";
+import { totalLength } from "../../base/chunks.ts";
 import { crc32 } from "../../base/crc32.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobReader, StoredBlob } from "../types.ts";
-import { type BlobFile, damaged, lengthOf, openPath, readExactly } from "./blob-file.ts";
-import { blocksPerChunk, type ChunkBuffers } from "./chunk-buffers.ts";
+import { type BlobFile, damagedError, fileLength, openBlobFile, readExactly } from "./blob-file.ts";
+import { blocksPerChunk, type ReadBufferPool } from "./chunk-buffers.ts";
 import {
+  type BlobHeader,
   BlockChecksums,
   blockBytes,
   blockCount,
@@ -14,18 +15,17 @@ import {
   decodeHeader,
   fileBytes,
   findHeader,
-  type Header,
   headerBytes,
   isLinked,
-  ownFile,
-  type Spot,
+  type RecordLocation,
+  standaloneLocation,
   type VerifiedBlock,
 } from "./format.ts";
-import { linkedContent } from "./linked-reader.ts";
+import { openLinkedContent } from "./linked-reader.ts";
 
 /** What a reader reads: a file, or a record of a segment that is in memory. */
 export interface BlobContent {
-  readonly header: Header;
+  readonly header: BlobHeader;
   /** Bytes of the file or record, all of them or `blob-damaged`; read `into` that buffer, if they are not in memory. */
   readonly bytes: (position: number, length: number, into?: Buffer) => Promise<Buffer> | Buffer;
   /** Called once; no bytes are asked for afterwards. */
@@ -58,8 +58,8 @@ export class VerifyingReader implements BlobReader {
   #crcs: Buffer = noCrcs;
   #crcsFrom = 0;
   #reading: Promise<unknown> | undefined;
-  #blocksAtOnce = blocksPerChunk;
-  #begun = false;
+  #blocksPerRead = blocksPerChunk;
+  #started = false;
   #closed = false;
 
   constructor(
@@ -75,16 +75,17 @@ export class VerifyingReader implements BlobReader {
   }
 
   /** @throws {DepositoError} `range-not-satisfiable` */
-  read(range: { readonly start: number; readonly end: number }, buffers?: ChunkBuffers): AsyncIterable<Uint8Array> {
+  read(range: { readonly start: number; readonly end: number }, buffers?: ReadBufferPool): AsyncIterable<Uint8Array> {
     const { start, end } = range;
     if (!(Number.isSafeInteger(start) && Number.isSafeInteger(end) && 0 <= start && start <= end))
       throw new DepositoError("range-not-satisfiable", `no such range: [${start}, ${end})`);
     if (end > this.blob.sizeBytes)
       throw new DepositoError("range-not-satisfiable", `[${start}, ${end}) of ${this.blob.sizeBytes} bytes`);
-    invariant(!this.#begun, () => `blob ${this.blob.blobId}: one reader reads one range`);
-    this.#begun = true;
+    invariant(!this.#started, () => `blob ${this.blob.blobId}: one reader reads one range`);
+    this.#started = true;
     const isLarge = this.blob.sizeBytes > chunkBytes;
-    const chunks = buffers !== undefined && isLarge ? this.#chunksIn(buffers, start, end) : this.#chunks(start, end);
+    const chunks =
+      buffers !== undefined && isLarge ? this.#pooledChunks(buffers, start, end) : this.#chunks(start, end);
     // A generator that was never started skips its `finally` when it is returned or thrown into.
     const thenClose = async <Result>(result: Promise<Result>): Promise<Result> => {
       try {
@@ -109,31 +110,33 @@ export class VerifyingReader implements BlobReader {
     this.#onClose(this);
   }
 
-  async *#chunksIn(buffers: ChunkBuffers, start: number, end: number): AsyncGenerator<Uint8Array, void, void> {
-    const taken = buffers.take();
-    this.#blocksAtOnce = sizeOfAll(taken) / taken.length / blockBytes;
+  async *#pooledChunks(buffers: ReadBufferPool, start: number, end: number): AsyncGenerator<Uint8Array, void, void> {
+    const acquired = buffers.acquire();
+    this.#blocksPerRead = totalLength(acquired) / acquired.length / blockBytes;
     // A reader that breaks off may leave a chunk to others that have not sent it yet.
-    let areFree = false;
+    let areReusable = false;
     try {
-      yield* this.#chunks(start, end, taken);
-      areFree = true;
+      yield* this.#chunks(start, end, acquired);
+      areReusable = true;
     } finally {
-      buffers.giveBack(taken, areFree);
+      buffers.release(acquired, areReusable);
     }
   }
 
   /** With two buffers, the next chunk is read into the one while the caller has the other. */
   async *#chunks(start: number, end: number, into: readonly Buffer[] = []): AsyncGenerator<Uint8Array, void, void> {
     try {
-      let ahead: Promise<Buffer> | undefined;
-      for (let at = start, turn = 0; at < end; turn++) {
+      let prefetch: Promise<Buffer> | undefined;
+      for (let at = start, chunkIndex = 0; at < end; chunkIndex++) {
         const span = this.#spanAt(at, end);
-        const chunk = await (ahead ?? this.#load(span, into[turn % into.length]));
+        const chunk = await (prefetch ?? this.#load(span, into[chunkIndex % into.length]));
         await this.#verify(span.firstBlock, chunk);
         const until = Math.min(end, span.end);
-        ahead =
-          into.length === 2 && until < end ? this.#load(this.#spanAt(until, end), into[(turn + 1) % 2]) : undefined;
-        ahead?.catch(() => undefined); // told when it is asked for
+        prefetch =
+          into.length === 2 && until < end
+            ? this.#load(this.#spanAt(until, end), into[(chunkIndex + 1) % 2])
+            : undefined;
+        prefetch?.catch(() => undefined); // told when it is asked for
         yield chunk.subarray(at - span.start, until - span.start);
         at = until;
       }
@@ -148,7 +151,7 @@ export class VerifyingReader implements BlobReader {
   /** The whole blocks of the chunk in which `at` lies. */
   #spanAt(at: number, end: number): Span {
     const firstBlock = Math.floor(at / blockBytes);
-    const blocks = Math.min(this.#blocksAtOnce, blockCount(end) - firstBlock);
+    const blocks = Math.min(this.#blocksPerRead, blockCount(end) - firstBlock);
     const start = firstBlock * blockBytes;
     return { firstBlock, start, end: Math.min(start + blocks * blockBytes, this.blob.sizeBytes) };
   }
@@ -164,7 +167,7 @@ export class VerifyingReader implements BlobReader {
       const bytes = chunk.subarray(at, at + blockBytes);
       const seed = this.#checksums.seed(block);
       if (crc32(bytes, seed) !== expected)
-        throw damaged(this.blob.blobId, `block ${block} does not match its checksum`);
+        throw damagedError(this.blob.blobId, `block ${block} does not match its checksum`);
       this.#onBlock?.({ bytes, seed, crc: expected });
     }
   }
@@ -193,16 +196,16 @@ export class VerifyingReader implements BlobReader {
  * Opens a file.
  * @throws {DepositoError} `blob-not-found`, `blob-damaged` (header, length, or table of a small blob), `storage-unreadable`
  */
-export function openFile(file: BlobFile): Promise<BlobContent> {
+export function openBlobContent(file: BlobFile): Promise<BlobContent> {
   return withFile(file, async (fd, length) => {
     const { blobId, disk, onFailure } = file;
     const close = () => disk.close(fd);
     const isSmall = length <= fileBytes(chunkBytes);
     const head = await readExactly(file, fd, 0, isSmall ? length : headerBytes);
-    if (isLinked(head)) return await linkedContent(file, fd, decodeHeader(head, blobId, length), length);
-    if (isSmall) return wholeContent(file, head, { close });
+    if (isLinked(head)) return await openLinkedContent(file, fd, decodeHeader(head, blobId, length), length);
+    if (isSmall) return inMemoryContent(file, head, { close });
     const header = decodeHeader(head, blobId, length);
-    return { header, close, onFailure, bytes: (...which) => readExactly(file, fd, ...which) };
+    return { header, close, onFailure, bytes: (...args) => readExactly(file, fd, ...args) };
   });
 }
 
@@ -210,16 +213,19 @@ export function openFile(file: BlobFile): Promise<BlobContent> {
  * The content of a file or record that is in memory, whole.
  * @throws {DepositoError} `blob-damaged` (header, length or table)
  */
-export function wholeContent(
+export function inMemoryContent(
   { blobId, onFailure }: Pick<BlobFile, "blobId" | "onFailure">,
-  whole: Buffer,
-  { close = () => undefined, spot = ownFile }: { readonly close?: () => void; readonly spot?: Spot },
+  record: Buffer,
+  {
+    close = () => undefined,
+    location = standaloneLocation,
+  }: { readonly close?: () => void; readonly location?: RecordLocation },
 ): BlobContent {
-  const header = decodeHeader(whole, blobId, whole.length, spot);
-  const table = whole.subarray(crcOffset(header.blob.sizeBytes, 0));
+  const header = decodeHeader(record, blobId, record.length, location);
+  const table = record.subarray(crcOffset(header.blob.sizeBytes, 0));
   if (new BlockChecksums(blobId).table(table) !== header.tableCrc)
-    throw damaged(blobId, "the checksum of its checksums is wrong");
-  return { header, close, onFailure, bytes: (position, length) => whole.subarray(position, position + length) };
+    throw damagedError(blobId, "the checksum of its checksums is wrong");
+  return { header, close, onFailure, bytes: (position, length) => record.subarray(position, position + length) };
 }
 
 /** Reads the header alone. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
@@ -237,12 +243,12 @@ export function isPlainFile(file: BlobFile): Promise<boolean> {
   return withFile(file, async (fd, length) => {
     const head = await readExactly(file, fd, 0, Math.min(length, headerBytes));
     file.disk.close(fd);
-    return findHeader(head, ownFile) !== undefined;
+    return findHeader(head, standaloneLocation) !== undefined;
   });
 }
 
 /** Plain bytes, compared with nothing. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
-export function readUnchecked(file: BlobFile, start: number, length: number): Promise<Buffer> {
+export function readUnverified(file: BlobFile, start: number, length: number): Promise<Buffer> {
   return withFile(file, async (fd) => {
     const bytes = await readExactly(file, fd, headerBytes + start, length);
     file.disk.close(fd);
@@ -258,8 +264,8 @@ async function withFile<Result>(
   const { disk, onFailure } = options;
   let fd: number | undefined;
   try {
-    fd = await openPath(options);
-    return await use(fd, lengthOf(options, fd));
+    fd = await openBlobFile(options);
+    return await use(fd, fileLength(options, fd));
   } catch (error) {
     if (fd !== undefined) disk.close(fd);
     if (isFailedRead(error)) onFailure(error);

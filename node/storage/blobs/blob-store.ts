@@ -1,15 +1,15 @@
 import { join } from "node:path";
-import { type Chance, systemChance } from "../../base/chance.ts";
+import { type RandomSource, systemRandom } from "../../base/chance.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { Gathering } from "../../base/gathering.ts";
+import { Coalescer } from "../../base/gathering.ts";
 import { type BlobId, type Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Metrics } from "../../base/metrics.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
-import { SharedPlaces } from "../../base/shared-places.ts";
-import { atOnce, type Pace } from "../../base/spare-time.ts";
+import { FairSharePool } from "../../base/shared-places.ts";
+import { type Throttle, unthrottled } from "../../base/spare-time.ts";
 import type { StorageDisk } from "../disk.ts";
 import { FailStop } from "../fail-stop.ts";
 import { layoutOf } from "../layout.ts";
@@ -17,53 +17,53 @@ import type {
   BlobReader,
   BlobStore,
   BlobWriter,
-  Collected,
+  CollectResult,
   LinkingWriter,
   SmallBlob,
   StoredBlob,
   StoreResult,
 } from "../types.ts";
-import { BlobCount } from "./blob-count.ts";
+import { BlobCounter } from "./blob-count.ts";
 import type { BlobFile } from "./blob-file.ts";
-import { type BlobMetrics, createBlobMetrics, noteFailedRead, showUsage } from "./blob-metrics.ts";
-import { isPlainFile, readHeader, readUnchecked, VerifyingReader } from "./blob-reader.ts";
+import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
+import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
 import { FileBlobWriter } from "./blob-writer.ts";
-import { ChunkBuffers } from "./chunk-buffers.ts";
-import { awayError, refuseMissing, requireFolders } from "./folders.ts";
-import { HeldBack } from "./held-back.ts";
-import { readUncheckedExtents } from "./linked-reader.ts";
+import { ReadBufferPool } from "./chunk-buffers.ts";
+import { missingFolderError, requireBlobFolders, rethrowNotFound } from "./folders.ts";
+import { WriteBufferPool } from "./held-back.ts";
+import { readUnverifiedExtents } from "./linked-reader.ts";
 import { LinkedBlobWriter } from "./linked-writer.ts";
-import { mergedIds } from "./merged-ids.ts";
-import { storeMixed } from "./mixed-store.ts";
+import { mergeSortedIds } from "./merged-ids.ts";
+import { storeMixedSizes } from "./mixed-store.ts";
 import { inParallel } from "./parallel.ts";
 import { type SegmentTuning, segmentTuningFor } from "./segment-tuning.ts";
-import { lower, Segments } from "./segments.ts";
-import { Shelves } from "./shelves.ts";
-import { SizedWriter } from "./sized-writer.ts";
-import { StagedNumbers } from "./staged-numbers.ts";
+import { minStaged, SegmentStore } from "./segments.ts";
+import { ShardStore } from "./shelves.ts";
+import { SpillingWriter } from "./sized-writer.ts";
+import { StagingSequence } from "./staged-numbers.ts";
 
 export interface BlobStoreOptions {
   readonly dataDir: string;
   /** How often the data directory was opened. */
   readonly boots: number;
   /** Whether a folder that is away is made anew, instead of refusing to open: for tests of what becomes of the blobs then. */
-  readonly makesMissingFolders?: boolean;
+  readonly createsMissingFolders?: boolean;
   readonly disk: StorageDisk;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
   /** Told once, at the first failed write or sync: the process must end. Until the store is open, opening it rejects instead. */
   readonly onFatal: (error: unknown) => void;
-  readonly chance?: Chance | undefined;
+  readonly random?: RandomSource | undefined;
   readonly segments?: Partial<SegmentTuning> | undefined;
   /** By which small blobs gather, so that more share a sync, and by which is counted anew what the disk did not show; neither, if left out. */
   readonly clock?: Clock | undefined;
   /** When what is there may be counted, and the room of removed blobs given back; at once, if left out. */
-  readonly pace?: Pace | undefined;
+  readonly throttle?: Throttle | undefined;
   /** Of which writers keep some, to write more at a time. */
-  readonly memory?: SharedPlaces | undefined;
+  readonly memory?: FairSharePool | undefined;
 }
 
-const usualMemoryBytes = 64 << 20;
+const defaultMemoryBytes = 64 << 20;
 const parallelHeaderReads = 8;
 const saltBytes = 16;
 
@@ -80,44 +80,54 @@ const saltBytes = 16;
  * @throws {DepositoError} `storage-failed`
  */
 export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStoreOnDisk> {
-  const { dataDir, boots, disk, logger, clock, chance = systemChance, pace = atOnce } = options;
-  const memory = options.memory ?? new SharedPlaces(usualMemoryBytes);
-  const [heldBack, buffers] = [new HeldBack(memory), new ChunkBuffers(memory)];
+  const { dataDir, boots, disk, logger, clock, random = systemRandom, throttle = unthrottled } = options;
+  const memory = options.memory ?? new FairSharePool(defaultMemoryBytes);
+  const [writeBuffers, buffers] = [new WriteBufferPool(memory), new ReadBufferPool(memory)];
   const failStop = new FailStop();
   const metrics = createBlobMetrics(options.metrics);
   const tuning: SegmentTuning = { ...segmentTuningFor(defaultMinFreeBytes), ...options.segments };
   const layout = layoutOf(dataDir);
   const shared = { disk, failStop, metrics };
-  if (options.makesMissingFolders !== true) await requireFolders(disk, layout);
-  const numbers = await StagedNumbers.open({ layout, disk, failStop, boots });
-  const shelves = await failStop.guard("opening the blob store", () =>
-    Shelves.open(dataDir, { ...shared, smallBytes: tuning.limitBytes }),
+  if (options.createsMissingFolders !== true) await requireBlobFolders(disk, layout);
+  const sequence = await StagingSequence.open({ layout, disk, failStop, boots });
+  const shards = await failStop.guard("opening the blob store", () =>
+    ShardStore.open(dataDir, { ...shared, smallBytes: tuning.limitBytes }),
   );
-  const segments = await Segments.open({
+  const segments = await SegmentStore.open({
     ...shared,
     layout,
     logger,
     tuning,
-    gathering: clock && new Gathering(clock),
-    newSalt: () => chance.secret(saltBytes),
-    nextStaged: () => numbers.next(),
-    pace,
+    coalescer: clock && new Coalescer(clock),
+    newSalt: () => random.secret(saltBytes),
+    nextStaged: () => sequence.next(),
+    throttle,
   });
   const smallBytes = tuning.limitBytes;
-  const parts = { ...shared, segments, shelves, logger, numbers, stage: layout.stage, smallBytes, heldBack, buffers };
-  if (options.makesMissingFolders !== true && (await segments.areAway())) {
-    await Promise.all([segments.close(), shelves.close()]);
-    throw awayError(layout.segments, layout);
+  const parts = {
+    ...shared,
+    segments,
+    shards,
+    logger,
+    sequence,
+    stage: layout.stage,
+    smallBytes,
+    writeBuffers,
+    buffers,
+  };
+  if (options.createsMissingFolders !== true && (await segments.isFolderMissing())) {
+    await Promise.all([segments.close(), shards.close()]);
+    throw missingFolderError(layout.segments, layout);
   }
   failStop.watch(options.onFatal);
-  const store = new BlobStoreOnDisk(parts, new BlobCount({ segments, shelves, logger, pace, clock }));
-  showUsage(options.metrics, () => store.usage());
+  const store = new BlobStoreOnDisk(parts, new BlobCounter({ segments, shards, logger, throttle, clock }));
+  registerUsageGauges(options.metrics, () => store.usage());
   return store;
 }
 
-interface Parts {
-  readonly segments: Segments;
-  readonly shelves: Shelves;
+interface BlobStoreParts {
+  readonly segments: SegmentStore;
+  readonly shards: ShardStore;
   /** Blobs of more bytes are a file each. */
   readonly smallBytes: number;
   readonly stage: string;
@@ -125,41 +135,41 @@ interface Parts {
   readonly failStop: FailStop;
   readonly logger: Logger;
   readonly metrics: BlobMetrics;
-  readonly numbers: StagedNumbers;
-  readonly heldBack: HeldBack;
-  readonly buffers: ChunkBuffers;
+  readonly sequence: StagingSequence;
+  readonly writeBuffers: WriteBufferPool;
+  readonly buffers: ReadBufferPool;
 }
 
 /** See `openBlobStore`. */
 export class BlobStoreOnDisk implements BlobStore {
-  readonly #parts: Parts;
-  readonly #count: BlobCount;
+  readonly #parts: BlobStoreParts;
+  readonly #counter: BlobCounter;
   readonly #writers = new Set<BlobWriter>();
   readonly #readers = new Set<VerifyingReader>();
-  #stages = 0;
+  #stageSequence = 0;
   /** Calls that have not ended: files may be closed only behind them. */
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   readonly #closing = new AbortController();
 
-  constructor(parts: Parts, count: BlobCount) {
+  constructor(parts: BlobStoreParts, counter: BlobCounter) {
     this.#parts = parts;
-    this.#count = count;
+    this.#counter = counter;
   }
 
   stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum = false): Promise<BlobWriter> {
-    return this.#call(async () => {
-      const { smallBytes, failStop, numbers, heldBack } = this.#parts;
-      await numbers.ready();
+    return this.#track(async () => {
+      const { smallBytes, failStop, sequence, writeBuffers } = this.#parts;
+      await sequence.reserve();
       if ((expectedBytes ?? 0) > smallBytes) return await this.#stage(blobId, hasChecksum);
-      const writer = new SizedWriter({
+      const writer = new SpillingWriter({
         blobId,
         expectedBytes,
         limitBytes: smallBytes,
-        heldBack,
+        writeBuffers,
         failStop,
-        stage: () => this.#call(() => this.#stage(blobId, hasChecksum)),
-        store: (blob) => this.#call(() => this.#storeOne(blob)),
-        onEnd: (ended) => this.#writers.delete(ended),
+        stage: () => this.#track(() => this.#stage(blobId, hasChecksum)),
+        store: (blob) => this.#track(() => this.#storeOne(blob)),
+        onEnd: (finishedWriter) => this.#writers.delete(finishedWriter),
       });
       this.#writers.add(writer);
       return writer;
@@ -167,13 +177,13 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   stageLinked(blobId: BlobId): Promise<LinkingWriter> {
-    return this.#call(async () => {
-      await this.#parts.numbers.ready();
+    return this.#track(async () => {
+      await this.#parts.sequence.reserve();
       const writer = await LinkedBlobWriter.open({
         ...this.#writerOptions(blobId),
         fileOf: (part) => this.#file(part),
         openPart: (part) => this.open(part),
-        onEnd: (ended) => this.#writers.delete(ended),
+        onEnd: (finishedWriter) => this.#writers.delete(finishedWriter),
       });
       this.#writers.add(writer);
       return writer;
@@ -185,98 +195,100 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
-    return this.#call(async () => {
-      const { segments, smallBytes, numbers } = this.#parts;
-      await numbers.ready();
-      if (blobs.every(({ facts }) => facts.sizeBytes <= smallBytes)) return await segments.store(blobs);
-      return await storeMixed({ segments, smallBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
+    return this.#track(async () => {
+      const { segments, smallBytes, sequence } = this.#parts;
+      await sequence.reserve();
+      if (blobs.every(({ info }) => info.sizeBytes <= smallBytes)) return await segments.store(blobs);
+      return await storeMixedSizes({ segments, smallBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
     });
   }
 
   open(blobId: BlobId): Promise<BlobReader> {
-    return this.#call(() => this.#open(blobId));
+    return this.#track(() => this.#open(blobId));
   }
 
-  unchecked(blobId: BlobId, start: number, length: number): Promise<Uint8Array> {
-    return this.#call(async () => {
-      const small = await this.#parts.segments.unchecked(blobId);
+  readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array> {
+    return this.#track(async () => {
+      const small = await this.#parts.segments.readUnverified(blobId);
       if (small !== undefined) return small.subarray(start, start + length);
-      const onMissing = (error: unknown) => refuseMissing(error, this.#parts);
+      const onMissing = (error: unknown) => rethrowNotFound(error, this.#parts);
       const file = this.#file(blobId);
       const isPlain = await isPlainFile(file).catch(onMissing);
-      const linked = isPlain ? undefined : await readUncheckedExtents(file, start, length);
-      return linked ?? (await readUnchecked(file, start, length).catch(onMissing));
+      const linked = isPlain ? undefined : await readUnverifiedExtents(file, start, length);
+      return linked ?? (await readUnverified(file, start, length).catch(onMissing));
     });
   }
 
-  settled(blobId: BlobId): Promise<void> {
-    return this.#call(async () => {
-      const { segments, shelves } = this.#parts;
-      if (!(await segments.settled(blobId))) await shelves.of(blobId).settled();
+  ensureDurable(blobId: BlobId): Promise<void> {
+    return this.#track(async () => {
+      const { segments, shards } = this.#parts;
+      if (!(await segments.ensureDurable(blobId))) await shards.shardFor(blobId).waitDurable();
     });
   }
 
   remove(blobIds: readonly BlobId[]): Promise<void> {
-    return this.#call(async () => {
-      const { segments, shelves } = this.#parts;
-      const elsewhere = new Set(await segments.remove(blobIds));
-      await shelves.remove(blobIds.filter((blobId) => elsewhere.has(blobId) || shelves.of(blobId).mayHoldSmall));
+    return this.#track(async () => {
+      const { segments, shards } = this.#parts;
+      const notInSegments = new Set(await segments.remove(blobIds));
+      await shards.remove(
+        blobIds.filter((blobId) => notInSegments.has(blobId) || shards.shardFor(blobId).mayHoldSmall),
+      );
     });
   }
 
   /** Files whose header is damaged are left out: there is nothing to say of them but what the log says. */
   list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]> {
-    return this.#call(() => this.#list(after, limit));
+    return this.#track(() => this.#list(after, limit));
   }
 
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]> {
     return this.#blobIds(after);
   }
 
-  awayIds(): AsyncIterable<readonly BlobId[]> {
-    return this.#parts.segments.awayIds();
+  missingIds(): AsyncIterable<readonly BlobId[]> {
+    return this.#parts.segments.missingIds();
   }
 
   get lastStaged(): Staged {
-    return this.#parts.numbers.last;
+    return this.#parts.sequence.last;
   }
 
-  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<Collected> {
-    return this.#call(async () => {
-      const { segments, shelves } = this.#parts;
-      const small = await segments.collect(blobIds, upTo);
-      const elsewhere = new Set(small.elsewhere);
-      const rest = blobIds.filter((blobId) => elsewhere.has(blobId) || shelves.of(blobId).mayHoldSmall);
-      const large = await shelves.collect(rest, upTo, () => this.lastStaged);
+  collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<CollectResult> {
+    return this.#track(async () => {
+      const { segments, shards } = this.#parts;
+      const small = await segments.collect(blobIds, maxStaged);
+      const notInSegments = new Set(small.notInSegments);
+      const rest = blobIds.filter((blobId) => notInSegments.has(blobId) || shards.shardFor(blobId).mayHoldSmall);
+      const large = await shards.collect(rest, maxStaged, () => this.lastStaged);
       return {
         files: small.files + large.files,
         bytes: small.bytes + large.bytes,
-        lowestLeft: lower(small.lowestLeft, large.lowestLeft),
+        lowestRemaining: minStaged(small.lowestRemaining, large.lowestRemaining),
       };
     });
   }
 
-  makeRoom(freeBytes: number): void {
-    if (!this.#isClosed) this.#parts.segments.makeRoom(freeBytes);
+  reclaimSpace(freeBytes: number): void {
+    if (!this.#isClosed) this.#parts.segments.reclaimSpace(freeBytes);
   }
 
   /** Resolves when `usage` has all that the disk shows now; the count runs behind everything else. */
   get counted(): Promise<void> {
-    return this.#count.ended;
+    return this.#counter.finished;
   }
 
   get isCounted(): boolean {
-    return this.#count.isComplete;
+    return this.#counter.isComplete;
   }
 
-  get mayHoldMore(): boolean {
-    const { segments, shelves } = this.#parts;
-    return segments.mayHoldMore || segments.hasDamagedRows || shelves.mayHoldMore;
+  get hasUnknownBlobs(): boolean {
+    const { segments, shards } = this.#parts;
+    return segments.hasUnknownBlobs || segments.hasDamagedRows || shards.hasUnknownBlobs;
   }
 
   usage(): { readonly files: number; readonly bytes: number } {
-    const { segments, shelves } = this.#parts;
-    const [small, large] = [segments.usage(), shelves.usage()];
+    const { segments, shards } = this.#parts;
+    const [small, large] = [segments.usage(), shards.usage()];
     return { files: small.files + large.files, bytes: small.bytes + large.bytes };
   }
 
@@ -284,71 +296,72 @@ export class BlobStoreOnDisk implements BlobStore {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#closing.abort(closed());
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inFlight);
     await Promise.allSettled([...this.#writers].map((writer) => writer.cancel()));
     await Promise.all([...this.#readers].map((reader) => reader.close()));
-    await this.#count.close();
+    await this.#counter.close();
     await this.#parts.segments.close();
-    await this.#parts.shelves.close();
-    await this.#parts.numbers.close();
+    await this.#parts.shards.close();
+    await this.#parts.sequence.close();
   }
 
   async #stage(blobId: BlobId, hasChecksum = false): Promise<FileBlobWriter> {
-    const onEnd = (ended: BlobWriter) => this.#writers.delete(ended);
+    const onEnd = (finishedWriter: BlobWriter) => this.#writers.delete(finishedWriter);
     const writer = await FileBlobWriter.open({ ...this.#writerOptions(blobId), hasChecksum, onEnd });
     this.#writers.add(writer);
     return writer;
   }
 
   #writerOptions(blobId: BlobId) {
-    const { shelves, stage, numbers } = this.#parts;
+    const { shards, stage, sequence } = this.#parts;
     return {
       ...this.#parts,
       blobId,
-      stagePath: join(stage, `${blobId}.${this.#stages++}`),
-      shelf: shelves.of(blobId),
-      nextStaged: () => numbers.next(),
-      onPublished: (published: BlobId) => this.#forgetSmall(published),
+      stagePath: join(stage, `${blobId}.${this.#stageSequence++}`),
+      shard: shards.shardFor(blobId),
+      nextStaged: () => sequence.next(),
+      onPublished: (published: BlobId) => this.#removeFromSegments(published),
     };
   }
 
   /** What was stored in a segment when its size was small must not stand before the file that takes its place. */
-  async #forgetSmall(blobId: BlobId): Promise<void> {
+  async #removeFromSegments(blobId: BlobId): Promise<void> {
     const { segments } = this.#parts;
     if (segments.mayHold(blobId)) await segments.remove([blobId]);
   }
 
   async #storeOne(blob: SmallBlob): Promise<StoredBlob> {
-    const stored = only(await this.#parts.segments.store([blob]));
+    const stored = single(await this.#parts.segments.store([blob]));
     if ("failed" in stored)
-      throw new DepositoError("digest-mismatch", `the bytes do not have sha256 ${blob.facts.sha256}`);
+      throw new DepositoError("digest-mismatch", `the bytes do not have sha256 ${blob.info.sha256}`);
     return stored;
   }
 
   async #open(blobId: BlobId): Promise<BlobReader> {
     const file = this.#file(blobId);
-    const { segments, shelves } = this.#parts;
-    const onMissing = (error: unknown) => refuseMissing(error, this.#parts);
+    const { segments, shards } = this.#parts;
+    const onMissing = (error: unknown) => rethrowNotFound(error, this.#parts);
     const content =
-      (await segments.open(blobId, file.onFailure)) ?? (await shelves.of(blobId).links.open(file).catch(onMissing));
+      (await segments.open(blobId, file.onFailure)) ??
+      (await shards.shardFor(blobId).links.open(file).catch(onMissing));
     const reader = new VerifyingReader(content, (closed) => this.#readers.delete(closed));
     this.#readers.add(reader);
     return reader;
   }
 
   #blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
-    const { segments, shelves } = this.#parts;
-    return mergedIds(segments.blobIds(after), shelves.blobIds(after));
+    const { segments, shards } = this.#parts;
+    return mergeSortedIds(segments.blobIds(after), shards.blobIds(after));
   }
 
   async #list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]> {
     const listed: StoredBlob[] = [];
     for await (const blobIds of this.#blobIds(after)) {
       for (let from = 0; from < blobIds.length && listed.length < limit; ) {
-        const some = blobIds.slice(from, from + limit - listed.length);
-        const blobs = await inParallel(some, parallelHeaderReads, (blobId) => this.#header(blobId));
+        const page = blobIds.slice(from, from + limit - listed.length);
+        const blobs = await inParallel(page, parallelHeaderReads, (blobId) => this.#readHeader(blobId));
         listed.push(...blobs.filter((blob) => blob !== undefined));
-        from += some.length;
+        from += page.length;
       }
       if (listed.length >= limit) break;
     }
@@ -356,7 +369,7 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   /** What the header of a visible blob says; undefined when it was removed meanwhile or is damaged. */
-  async #header(blobId: BlobId): Promise<StoredBlob | undefined> {
+  async #readHeader(blobId: BlobId): Promise<StoredBlob | undefined> {
     try {
       return this.#parts.segments.find(blobId) ?? (await readHeader(this.#file(blobId)));
     } catch (error) {
@@ -366,24 +379,24 @@ export class BlobStoreOnDisk implements BlobStore {
   }
 
   #file(blobId: BlobId): BlobFile {
-    const { shelves, disk } = this.#parts;
-    const onFailure = (error: DepositoError) => noteFailedRead(this.#parts, blobId, error);
-    return { blobId, path: shelves.of(blobId).pathOf(blobId), disk, onFailure };
+    const { shards, disk } = this.#parts;
+    const onFailure = (error: DepositoError) => recordFailedRead(this.#parts, blobId, error);
+    return { blobId, path: shards.shardFor(blobId).pathOf(blobId), disk, onFailure };
   }
 
   get #isClosed(): boolean {
     return this.#closing.signal.aborted;
   }
 
-  async #call<Result>(task: () => Promise<Result>): Promise<Result> {
+  async #track<Result>(task: () => Promise<Result>): Promise<Result> {
     if (this.#isClosed) throw closed();
     this.#parts.failStop.check();
     const running = task();
-    this.#underWay.add(running);
+    this.#inFlight.add(running);
     try {
       return await running;
     } finally {
-      this.#underWay.delete(running);
+      this.#inFlight.delete(running);
     }
   }
 }
@@ -392,7 +405,7 @@ function closed(): DepositoError {
   return new DepositoError("internal-error", "the blob store is closed");
 }
 
-function only<T>(items: readonly T[]): T {
+function single<T>(items: readonly T[]): T {
   invariant(items.length === 1, () => `${items.length} items instead of one`);
   return items[0] as T;
 }

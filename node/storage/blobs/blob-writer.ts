@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import { sizeOfAll } from "../../base/chunks.ts";
+import { totalLength } from "../../base/chunks.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Sha256, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -8,20 +8,20 @@ import type { FailStop } from "../fail-stop.ts";
 import type { BlobWriter, StoredBlob } from "../types.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
 import { BlockTable, encodeHeader, headerBytes } from "./format.ts";
-import { type HeldBack, lotBytes } from "./held-back.ts";
-import type { Shelf } from "./shelf.ts";
-import { guardStage } from "./stage-errors.ts";
+import { type WriteBufferPool, writeBufferBytes } from "./held-back.ts";
+import type { Shard } from "./shelf.ts";
+import { guardStaging } from "./stage-errors.ts";
 
-export interface BlobWriterOptions {
+export interface FileBlobWriterOptions {
   readonly blobId: BlobId;
   /** The commit brings a checksum of the bytes, which were hashed already. */
   readonly hasChecksum: boolean;
   readonly stagePath: string;
-  readonly shelf: Shelf;
+  readonly shard: Shard;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
-  readonly heldBack: HeldBack;
+  readonly writeBuffers: WriteBufferPool;
   readonly nextStaged: () => Staged;
   /** Called when it is visible, durably, and before that is told. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
@@ -44,28 +44,28 @@ const syncEveryBytes = 16 * 1024 * 1024;
  */
 export class FileBlobWriter implements BlobWriter {
   readonly blobId: BlobId;
-  readonly #options: BlobWriterOptions;
+  readonly #options: FileBlobWriterOptions;
   readonly #fd: number;
   readonly #sha256: Hash | undefined;
   readonly #table: BlockTable;
   /** What was taken last, and is not handed to the disk yet, fills so much of it. */
-  #lot: Buffer | undefined;
-  #lotBytes = 0;
+  #buffer: Buffer | undefined;
+  #bufferedBytes = 0;
   /** The write under way; its failure is met by the next lot, or by the commit. */
   #writing: Promise<void> = Promise.resolve();
   /** Where the next lot goes in the file. */
   #position = headerBytes;
   #sizeBytes = 0;
-  #syncBegunAt = 0;
-  #syncUnderWay: Promise<void> = Promise.resolve();
+  #lastSyncPosition = 0;
+  #syncInFlight: Promise<void> = Promise.resolve();
   #state: "writing" | "sealed" | "committing" | "committed" | "removed" = "writing";
   /** The call under way, never rejecting; removal and closing wait for it. */
-  #underWay: Promise<unknown> = Promise.resolve();
+  #inFlight: Promise<unknown> = Promise.resolve();
   #busy = false;
   #removal: Promise<void> = Promise.resolve();
   #failure: { readonly error: unknown } | undefined;
 
-  private constructor(options: BlobWriterOptions, fd: number) {
+  private constructor(options: FileBlobWriterOptions, fd: number) {
     this.blobId = options.blobId;
     this.#options = options;
     this.#fd = fd;
@@ -73,9 +73,9 @@ export class FileBlobWriter implements BlobWriter {
     this.#table = new BlockTable(options.blobId);
   }
 
-  static async open(options: BlobWriterOptions): Promise<FileBlobWriter> {
-    await options.shelf.prepare();
-    const fd = await guardStage(options.failStop, "making a stage", () => options.disk.create(options.stagePath));
+  static async open(options: FileBlobWriterOptions): Promise<FileBlobWriter> {
+    await options.shard.prepare();
+    const fd = await guardStaging(options.failStop, "making a stage", () => options.disk.create(options.stagePath));
     return new FileBlobWriter(options, fd);
   }
 
@@ -83,15 +83,15 @@ export class FileBlobWriter implements BlobWriter {
     this.#checkWriting();
     await this.#exclusively(async () => {
       this.#add(chunk);
-      if (chunk.length >= lotBytes) return await this.#writeAlone(chunk);
+      if (chunk.length >= writeBufferBytes) return await this.#writeDirect(chunk);
       for (let at = 0; at < chunk.length; ) {
-        this.#lot ??= this.#options.heldBack.takeLot();
-        if (this.#lot === undefined) return await this.#writeAlone(chunk.subarray(at));
-        const part = chunk.subarray(at, at + lotBytes - this.#lotBytes);
-        this.#lot.set(part, this.#lotBytes);
-        this.#lotBytes += part.length;
+        this.#buffer ??= this.#options.writeBuffers.acquire();
+        if (this.#buffer === undefined) return await this.#writeDirect(chunk.subarray(at));
+        const part = chunk.subarray(at, at + writeBufferBytes - this.#bufferedBytes);
+        this.#buffer.set(part, this.#bufferedBytes);
+        this.#bufferedBytes += part.length;
         at += part.length;
-        if (this.#lotBytes === lotBytes) await this.#writeLot(this.#lot);
+        if (this.#bufferedBytes === writeBufferBytes) await this.#flushBuffer(this.#buffer);
       }
     });
   }
@@ -104,10 +104,10 @@ export class FileBlobWriter implements BlobWriter {
     this.#state = "committing";
     return await this.#exclusively(async () => {
       const checksums = this.#table.finish();
-      const blob = this.#verified(expected, checksums.tableCrc === checksum);
+      const blob = this.#verify(expected, checksums.tableCrc === checksum);
       await this.#writing;
-      await this.#writeAround(blob, checksums, this.#gathered);
-      this.#giveBackLot();
+      await this.#writeTailAndHeader(blob, checksums, this.#buffered);
+      this.#releaseBuffer();
       await this.#sync();
       await this.#publish(blob);
       return blob;
@@ -127,8 +127,8 @@ export class FileBlobWriter implements BlobWriter {
     invariant(this.#sizeBytes === 0, () => `blob ${this.blobId} has ${this.#sizeBytes} bytes already`);
     return await this.#exclusively(async () => {
       this.#add(bytes);
-      const blob = this.#verified(expected);
-      await this.#writeAround(blob, this.#table.finish(), [bytes]);
+      const blob = this.#verify(expected);
+      await this.#writeTailAndHeader(blob, this.#table.finish(), [bytes]);
       await this.#sync();
       this.#state = "sealed";
       return blob;
@@ -145,7 +145,7 @@ export class FileBlobWriter implements BlobWriter {
   async cancel(): Promise<void> {
     // Nothing more may begin meanwhile.
     this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
-    await this.#underWay;
+    await this.#inFlight;
     if (this.#state !== "writing" && this.#state !== "sealed") return await this.#removal;
     this.#removal = this.#remove();
     await this.#removal;
@@ -155,12 +155,12 @@ export class FileBlobWriter implements BlobWriter {
   async #exclusively<Result>(task: () => Promise<Result>): Promise<Result> {
     invariant(!this.#busy, () => `blob ${this.blobId}: a call began before the one before had ended`);
     this.#busy = true;
-    const running = this.#removingOnFailure(task);
-    this.#underWay = running.catch(() => undefined);
+    const running = this.#removeOnFailure(task);
+    this.#inFlight = running.catch(() => undefined);
     return await running;
   }
 
-  async #removingOnFailure<Result>(task: () => Promise<Result>): Promise<Result> {
+  async #removeOnFailure<Result>(task: () => Promise<Result>): Promise<Result> {
     try {
       return await task();
     } catch (error) {
@@ -186,39 +186,39 @@ export class FileBlobWriter implements BlobWriter {
   }
 
   /** Resolves once the lot before is written: a slow disk holds up whoever sends. */
-  async #writeLot(lot: Buffer): Promise<void> {
+  async #flushBuffer(buffer: Buffer): Promise<void> {
     await this.#writing;
-    this.#lot = undefined;
-    this.#lotBytes = 0;
-    this.#writing = this.#append([lot]).finally(() => this.#options.heldBack.giveBackLot(lot));
+    this.#buffer = undefined;
+    this.#bufferedBytes = 0;
+    this.#writing = this.#append([buffer]).finally(() => this.#options.writeBuffers.release(buffer));
     this.#writing.catch(() => undefined);
   }
 
   /** Writes the chunk from where it lies, behind what was gathered. */
-  async #writeAlone(chunk: Uint8Array): Promise<void> {
+  async #writeDirect(chunk: Uint8Array): Promise<void> {
     await this.#writing;
-    await this.#append([...this.#gathered, chunk]);
-    this.#giveBackLot();
+    await this.#append([...this.#buffered, chunk]);
+    this.#releaseBuffer();
   }
 
-  get #gathered(): readonly Uint8Array[] {
-    return this.#lot === undefined ? [] : [this.#lot.subarray(0, this.#lotBytes)];
+  get #buffered(): readonly Uint8Array[] {
+    return this.#buffer === undefined ? [] : [this.#buffer.subarray(0, this.#bufferedBytes)];
   }
 
   async #append(parts: readonly Uint8Array[]): Promise<void> {
     const { failStop, disk } = this.#options;
     const at = this.#position;
-    this.#position += sizeOfAll(parts);
-    await guardStage(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
-    if (this.#position - this.#syncBegunAt < syncEveryBytes) return;
-    await this.#syncUnderWay; // bounds what is not yet on disk to twice that
-    this.#syncBegunAt = this.#position;
-    this.#syncUnderWay = failStop.guard("syncing a stage", () => disk.syncFile(this.#fd));
-    this.#syncUnderWay.catch(() => undefined); // kept by `failStop`, and met again by the next await
+    this.#position += totalLength(parts);
+    await guardStaging(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
+    if (this.#position - this.#lastSyncPosition < syncEveryBytes) return;
+    await this.#syncInFlight; // bounds what is not yet on disk to twice that
+    this.#lastSyncPosition = this.#position;
+    this.#syncInFlight = failStop.guard("syncing a stage", () => disk.syncFile(this.#fd));
+    this.#syncInFlight.catch(() => undefined); // kept by `failStop`, and met again by the next await
   }
 
   /** What came, if it is what was expected; it gets its number. */
-  #verified(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, hasSameChecksum = false): StoredBlob {
+  #verify(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, hasSameChecksum = false): StoredBlob {
     if (this.#sizeBytes !== expected.sizeBytes)
       throw new DepositoError("size-mismatch", `${this.#sizeBytes} bytes came instead of ${expected.sizeBytes}`);
     const { sha256 } = expected;
@@ -229,21 +229,21 @@ export class FileBlobWriter implements BlobWriter {
 
   async #sync(): Promise<void> {
     const { failStop, disk, metrics } = this.#options;
-    await this.#syncUnderWay;
+    await this.#syncInFlight;
     await failStop.guard("syncing a stage", () => disk.syncFile(this.#fd));
     metrics.fileSyncs.inc();
   }
 
   async #publish({ sizeBytes }: StoredBlob): Promise<void> {
-    const { shelf, stagePath, onPublished } = this.#options;
-    await shelf.publish([{ blobId: this.blobId, stagePath, sizeBytes }]);
+    const { shard, stagePath, onPublished } = this.#options;
+    await shard.publish([{ blobId: this.blobId, stagePath, sizeBytes }]);
     await onPublished(this.blobId);
     this.#state = "committed";
     this.#close();
   }
 
   /** Writes the last bytes, and what stands before and behind them all. */
-  async #writeAround(
+  async #writeTailAndHeader(
     blob: StoredBlob,
     { table, tableCrc }: ReturnType<BlockTable["finish"]>,
     tail: readonly Uint8Array[],
@@ -251,7 +251,7 @@ export class FileBlobWriter implements BlobWriter {
     const { failStop, disk } = this.#options;
     const header = encodeHeader({ blob, tableCrc });
     const write = (parts: readonly Uint8Array[], at: number) =>
-      guardStage(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
+      guardStaging(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
     if (this.#position === headerBytes) {
       await write([header, ...tail, table], 0);
     } else {
@@ -265,19 +265,19 @@ export class FileBlobWriter implements BlobWriter {
     this.#state = "removed";
     // The descriptor is still in use; a failure was met already, or does not matter any more.
     await this.#writing.catch(() => undefined);
-    await this.#syncUnderWay.catch(() => undefined);
+    await this.#syncInFlight.catch(() => undefined);
     this.#close();
     await failStop.guard("removing a stage", () => disk.unlink(stagePath));
   }
 
-  #giveBackLot(): void {
-    if (this.#lot !== undefined) this.#options.heldBack.giveBackLot(this.#lot);
-    this.#lot = undefined;
-    this.#lotBytes = 0;
+  #releaseBuffer(): void {
+    if (this.#buffer !== undefined) this.#options.writeBuffers.release(this.#buffer);
+    this.#buffer = undefined;
+    this.#bufferedBytes = 0;
   }
 
   #close(): void {
-    this.#giveBackLot();
+    this.#releaseBuffer();
     this.#options.disk.close(this.#fd);
     this.#options.onEnd(this);
   }

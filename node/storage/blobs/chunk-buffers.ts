@@ -1,4 +1,4 @@
-import { SharedPlaces } from "../../base/shared-places.ts";
+import { FairSharePool } from "../../base/shared-places.ts";
 import { blockBytes } from "./format.ts";
 
 export const blocksPerChunk = 16;
@@ -6,32 +6,32 @@ export const blocksPerChunk = 16;
 const owner = "readers";
 /** So many wait to be used again; more than that are read into at once by few nodes, and seldom. */
 const maxFree = 8;
-const wholeBytes = blocksPerChunk * blockBytes;
+const chunkBytes = blocksPerChunk * blockBytes;
 
 /**
  * Buffers that the chunks of large blobs are read into. With a new buffer for each chunk the engine takes the process for one that runs out
  * of memory, and looks through its whole heap for every 64 MiB that pass.
  */
-export class ChunkBuffers {
+export class ReadBufferPool {
   readonly #free: Buffer[] = [];
-  readonly #memory: SharedPlaces;
+  readonly #memory: FairSharePool;
 
   /** Clients that read slowly keep theirs for long, and there may be thousands of them: `memory` is for whole chunks. */
-  constructor(memory = new SharedPlaces(Number.POSITIVE_INFINITY)) {
+  constructor(memory = new FairSharePool(Number.POSITIVE_INFINITY)) {
     this.#memory = memory;
   }
 
   /** For one reader, whatever is in them: two of a chunk each, to be used in turn, or one of a block where many readers have some. */
-  take(): readonly Buffer[] {
-    if (!this.#memory.take(owner, 2 * wholeBytes)) return [Buffer.allocUnsafeSlow(blockBytes)];
-    const whole = () => this.#free.pop() ?? Buffer.allocUnsafeSlow(wholeBytes);
-    return [whole(), whole()];
+  acquire(): readonly Buffer[] {
+    if (!this.#memory.tryAcquire(owner, 2 * chunkBytes)) return [Buffer.allocUnsafeSlow(blockBytes)];
+    const nextBuffer = () => this.#free.pop() ?? Buffer.allocUnsafeSlow(chunkBytes);
+    return [nextBuffer(), nextBuffer()];
   }
 
-  /** Takes back what `take` gave. `areFree`: their bytes are not looked at any more. */
-  giveBack(taken: readonly Buffer[], areFree: boolean): void {
-    if (taken.length === 1) return;
-    this.#memory.leave(owner, 2 * wholeBytes);
-    if (areFree && this.#free.length < maxFree) this.#free.push(...taken);
+  /** Takes back what `take` gave. `areReusable`: their bytes are not looked at any more. */
+  release(buffers: readonly Buffer[], areReusable: boolean): void {
+    if (buffers.length === 1) return;
+    this.#memory.release(owner, 2 * chunkBytes);
+    if (areReusable && this.#free.length < maxFree) this.#free.push(...buffers);
   }
 }

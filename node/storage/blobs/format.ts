@@ -55,34 +55,34 @@ export function fileBytes(sizeBytes: number): number {
 }
 
 /** The inverse of `fileBytes`; 0 for a length no blob has. */
-export function plainBytes(fileLength: number): number {
+export function payloadBytes(fileLength: number): number {
   const afterHeader = fileLength - headerBytes;
   return Math.max(0, afterHeader - crcBytes * Math.ceil(afterHeader / (blockBytes + crcBytes)));
 }
 
 /** Where a header stands: the first bytes of its segment's salt, and its offset there. */
-export interface Spot {
+export interface RecordLocation {
   /** 8 bytes. */
   readonly salt: Uint8Array;
   readonly offset: number;
 }
 
 /** The spot of a blob in a file of its own. */
-export const ownFile: Spot = { salt: Buffer.alloc(8), offset: 0 };
+export const standaloneLocation: RecordLocation = { salt: Buffer.alloc(8), offset: 0 };
 
 /** What a header says. */
-export interface Header {
+export interface BlobHeader {
   readonly blob: StoredBlob;
   readonly tableCrc: number;
 }
 
-export function encodeHeader(header: Header): Buffer {
+export function encodeHeader(header: BlobHeader): Buffer {
   const into = Buffer.alloc(headerBytes);
-  writeHeader(into, header, ownFile);
+  writeHeader(into, header, standaloneLocation);
   return into;
 }
 
-export function encodeLinkedHeader(header: Header): Buffer {
+export function encodeLinkedHeader(header: BlobHeader): Buffer {
   const into = encodeHeader(header);
   into.writeUInt32BE(linkedVersion, 8);
   into.writeUInt32BE(crc32(into.subarray(0, 124)), 124);
@@ -100,7 +100,7 @@ export function extentsOffset(sizeBytes: number): number {
 }
 
 /** Writes a header over the first bytes of `into`. */
-export function writeHeader(into: Buffer, { blob, tableCrc }: Header, { salt, offset }: Spot): void {
+export function writeHeader(into: Buffer, { blob, tableCrc }: BlobHeader, { salt, offset }: RecordLocation): void {
   invariant(Number.isSafeInteger(blob.sizeBytes) && blob.sizeBytes >= 0, () => `blob size ${blob.sizeBytes}`);
   magic.copy(into, 0);
   into.writeUInt32BE(formatVersion, 8);
@@ -120,15 +120,20 @@ export function writeHeader(into: Buffer, { blob, tableCrc }: Header, { salt, of
  * Reads the header of `blobId` out of a file, or record, of `length` bytes.
  * @throws {DepositoError} `blob-damaged`
  */
-export function decodeHeader(header: Buffer, blobId: BlobId, length: number, spot = ownFile): Header {
-  const damaged = (why: string) => new DepositoError("blob-damaged", `blob ${blobId}: ${why}`);
+export function decodeHeader(
+  header: Buffer,
+  blobId: BlobId,
+  length: number,
+  location = standaloneLocation,
+): BlobHeader {
+  const damaged = (reason: string) => new DepositoError("blob-damaged", `blob ${blobId}: ${reason}`);
   if (header.length < headerBytes) throw damaged(`its file has only ${length} bytes`);
   if (header.readUInt32BE(124) !== crc32(header.subarray(0, 124))) throw damaged("the header's checksum is wrong");
   if (!header.subarray(0, 8).equals(magic)) throw damaged("its file is not a blob");
   if ((header.readUInt32BE(8) !== formatVersion && !isLinked(header)) || header.readUInt32BE(12) !== blockBytes)
     throw damaged(`unknown format version ${header.readUInt32BE(8)}, blocks of ${header.readUInt32BE(12)}`);
-  if (!standsAt(header, spot)) throw damaged("it was written for another place");
-  const found = headerOf(header);
+  if (!matchesLocation(header, location)) throw damaged("it was written for another place");
+  const found = parseHeader(header);
   if (found.blob.blobId !== blobId) throw damaged("its file holds another blob");
   const { sizeBytes } = found.blob;
   if (isLinked(header)) {
@@ -140,19 +145,19 @@ export function decodeHeader(header: Buffer, blobId: BlobId, length: number, spo
   return found;
 }
 
-/** The header that stands at `spot` over the first bytes of `bytes`; undefined when none does. */
-export function findHeader(bytes: Buffer, spot: Spot): Header | undefined {
+/** The header that stands at `location` over the first bytes of `bytes`; undefined when none does. */
+export function findHeader(bytes: Buffer, location: RecordLocation): BlobHeader | undefined {
   if (bytes.length < headerBytes || bytes.readUInt32BE(0) !== magicStart || !magic.equals(bytes.subarray(0, 8))) return;
-  if (bytes.readUInt32BE(124) !== crc32(bytes.subarray(0, 124)) || !standsAt(bytes, spot)) return;
+  if (bytes.readUInt32BE(124) !== crc32(bytes.subarray(0, 124)) || !matchesLocation(bytes, location)) return;
   if (bytes.readUInt32BE(8) !== formatVersion || bytes.readUInt32BE(12) !== blockBytes) return;
-  return headerOf(bytes);
+  return parseHeader(bytes);
 }
 
-function standsAt(header: Buffer, { salt, offset }: Spot): boolean {
+function matchesLocation(header: Buffer, { salt, offset }: RecordLocation): boolean {
   return header.subarray(84, 92).equals(salt) && readUInt64(header, 92) === offset;
 }
 
-function headerOf(header: Buffer): Header {
+function parseHeader(header: Buffer): BlobHeader {
   const sha256 = header.toString("hex", 32, 64) as Sha256; // 32 bytes are always 64 hexadecimal digits
   const numbers = { sizeBytes: readUInt64(header, 64), staged: staged(readUInt64(header, 72)) };
   return { blob: { blobId: readId(header, 16), sha256, ...numbers }, tableCrc: header.readUInt32BE(80) };
@@ -204,16 +209,16 @@ export function writeRecord(
   into: Buffer,
   blob: StoredBlob,
   bytes: Uint8Array,
-  spot: Spot,
+  location: RecordLocation,
   { table, tableCrc } = checksumsOf(blob.blobId, bytes),
 ): void {
   into.set(bytes, headerBytes);
   into.set(table, crcOffset(blob.sizeBytes, 0));
-  writeHeader(into, { blob, tableCrc }, spot);
+  writeHeader(into, { blob, tableCrc }, location);
 }
 
 /** Whether table and blocks of a whole record match its header. */
-export function isIntact(record: Buffer, { blob, tableCrc }: Header): boolean {
+export function isIntact(record: Buffer, { blob, tableCrc }: BlobHeader): boolean {
   const checksums = new BlockChecksums(blob.blobId);
   const { sizeBytes } = blob;
   const tableStart = crcOffset(sizeBytes, 0);

@@ -1,7 +1,7 @@
-import type { SharedPlaces } from "../../base/shared-places.ts";
+import type { FairSharePool } from "../../base/shared-places.ts";
 
 /** What is written to a file at a time. */
-export const lotBytes = 256 * 1024;
+export const writeBufferBytes = 256 * 1024;
 /** So many wait to be used again. */
 const maxFree = 16;
 /** All writers together. */
@@ -11,33 +11,33 @@ const owner = "writers";
  * What all writers of a store together keep in memory, so that more goes to the disk at a time. Clients that stop in the middle leave it there
  * for long, and there may be thousands of them: once they have their share, each chunk goes to the disk at once.
  */
-export class HeldBack {
-  readonly #memory: SharedPlaces;
+export class WriteBufferPool {
+  readonly #memory: FairSharePool;
   /** Buffers that go from writer to writer: new ones for all that passes would be left over until the engine looks for them. */
-  readonly #freeLots: Buffer[] = [];
+  readonly #free: Buffer[] = [];
 
-  constructor(memory: SharedPlaces) {
+  constructor(memory: FairSharePool) {
     this.#memory = memory;
   }
 
   get isFull(): boolean {
-    return !this.#memory.mayTake(owner, lotBytes);
+    return !this.#memory.canAcquire(owner, writeBufferBytes);
   }
 
   /** Counts more bytes, or with a negative number fewer. */
   add(bytes: number): void {
-    this.#memory.add(owner, bytes);
+    this.#memory.charge(owner, bytes);
   }
 
   /** A buffer for a writer; undefined: all that may be are in use. */
-  takeLot(): Buffer | undefined {
-    if (!this.#memory.take(owner, lotBytes)) return undefined;
-    return this.#freeLots.pop() ?? Buffer.allocUnsafeSlow(lotBytes);
+  acquire(): Buffer | undefined {
+    if (!this.#memory.tryAcquire(owner, writeBufferBytes)) return undefined;
+    return this.#free.pop() ?? Buffer.allocUnsafeSlow(writeBufferBytes);
   }
 
-  /** Takes back what `takeLot` gave. */
-  giveBackLot(lot: Buffer): void {
-    this.add(-lotBytes);
-    if (this.#freeLots.length < maxFree) this.#freeLots.push(lot);
+  /** Takes back what `acquire` gave. */
+  release(buffer: Buffer): void {
+    this.add(-writeBufferBytes);
+    if (this.#free.length < maxFree) this.#free.push(buffer);
   }
 }

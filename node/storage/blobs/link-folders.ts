@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type BlobId, parseBlobId } from "../../base/ids.ts";
-import { namesIn } from "../directories.ts";
+import { listDirectory } from "../directories.ts";
 import type { StorageDisk } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { BlobFile } from "./blob-file.ts";
-import { type BlobContent, isPlainFile, openFile } from "./blob-reader.ts";
+import { type BlobContent, isPlainFile, openBlobContent } from "./blob-reader.ts";
 import { folderSuffix, sizeOfNames } from "./linked-format.ts";
-import { guardStage } from "./stage-errors.ts";
+import { guardStaging } from "./stage-errors.ts";
 
 export interface LinkFoldersOptions {
   /** Of the shard directory. */
@@ -16,7 +16,7 @@ export interface LinkFoldersOptions {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   /** Resolves once every name that can be seen there is durable. */
-  readonly settled: () => Promise<void>;
+  readonly waitDurable: () => Promise<void>;
 }
 
 /** The blob that a name in a shard directory is the folder of. */
@@ -32,9 +32,9 @@ export function ownerOfFolder(name: string): BlobId | undefined {
 export class LinkFolders {
   readonly #options: LinkFoldersOptions;
   /** How many readers and writers each blob has. */
-  readonly #users = new Map<BlobId, number>();
+  readonly #refCounts = new Map<BlobId, number>();
   /** Blobs whose folder may be needless, and could not be removed yet. */
-  readonly #suspects = new Set<BlobId>();
+  readonly #cleanupCandidates = new Set<BlobId>();
   /** One at a time, so that none acts on what it saw before another. Never rejects. */
   #removals: Promise<void> = Promise.resolve();
 
@@ -48,7 +48,7 @@ export class LinkFolders {
 
   /** None where the blob has no folder. @throws {DepositoError} `storage-unreadable` */
   namesOf(blobId: BlobId): Promise<readonly string[]> {
-    return namesIn(this.#options.disk, this.pathOf(blobId)).catch((error: unknown) => {
+    return listDirectory(this.#options.disk, this.pathOf(blobId)).catch((error: unknown) => {
       throw readFailure(`blob ${blobId}`, error, "storage-unreadable");
     });
   }
@@ -58,11 +58,11 @@ export class LinkFolders {
     return sizeOfNames(await this.namesOf(blobId));
   }
 
-  /** Opens a blob's file. Its folder, if it has one, stays until the content is closed. @throws as `openFile` */
+  /** Opens a blob's file. Its folder, if it has one, stays until the content is closed. @throws as `openBlobContent` */
   async open(file: BlobFile): Promise<BlobContent> {
-    const release = this.#use(file.blobId);
+    const release = this.#acquire(file.blobId);
     try {
-      const content = await openFile(file);
+      const content = await openBlobContent(file);
       const close = () => {
         content.close();
         void release();
@@ -80,13 +80,13 @@ export class LinkFolders {
    */
   async create(blobId: BlobId): Promise<() => Promise<void>> {
     const { disk, failStop } = this.#options;
-    const isUsed = this.#users.has(blobId) || this.#suspects.has(blobId);
-    const release = this.#use(blobId);
+    const isUsed = this.#refCounts.has(blobId) || this.#cleanupCandidates.has(blobId);
+    const release = this.#acquire(blobId);
     try {
       if (isUsed || (await this.#stateOf(blobId)) !== "none" || (await this.namesOf(blobId)).length > 0)
         throw new DepositoError("internal-error", `blob ${blobId} exists already, and cannot be linked`);
-      this.suspect(blobId);
-      await guardStage(failStop, "making a directory", () => disk.makeDirectory(this.pathOf(blobId)));
+      this.markForCleanup(blobId);
+      await guardStaging(failStop, "making a directory", () => disk.makeDirectory(this.pathOf(blobId)));
       return release;
     } catch (error) {
       await release();
@@ -94,21 +94,21 @@ export class LinkFolders {
     }
   }
 
-  /** Notes a folder for the next `removeSuspects`. */
-  suspect(blobId: BlobId): void {
-    this.#suspects.add(blobId);
+  /** Notes a folder for the next `cleanUp`. */
+  markForCleanup(blobId: BlobId): void {
+    this.#cleanupCandidates.add(blobId);
   }
 
   /** Removes the folders that a crash left, or that could not be examined before. */
-  async removeSuspects(isStopped: () => boolean = () => false): Promise<void> {
-    const known = [...this.#suspects];
+  async cleanUp(isStopped: () => boolean = () => false): Promise<void> {
+    const known = [...this.#cleanupCandidates];
     for (const blobId of known) if (!isStopped()) await this.removeIfUnused(blobId);
   }
 
-  /** Never rejects: what cannot be read stays for the next `removeSuspects`, and a failed removal ends the process through `failStop`. */
+  /** Never rejects: what cannot be read stays for the next `cleanUp`, and a failed removal ends the process through `failStop`. */
   removeIfUnused(blobId: BlobId): Promise<void> {
-    this.suspect(blobId);
-    this.#removals = this.#removals.then(() => this.#removeIfUnused(blobId)).catch(() => this.suspect(blobId));
+    this.markForCleanup(blobId);
+    this.#removals = this.#removals.then(() => this.#removeIfUnused(blobId)).catch(() => this.markForCleanup(blobId));
     return this.#removals;
   }
 
@@ -118,17 +118,17 @@ export class LinkFolders {
   }
 
   async #removeIfUnused(blobId: BlobId): Promise<void> {
-    const { disk, failStop, settled } = this.#options;
-    if (this.#users.has(blobId)) return this.suspect(blobId);
-    if ((await this.#stateOf(blobId)) === "may-be-linked") return void this.#suspects.delete(blobId);
-    await settled();
-    if (this.#users.has(blobId)) return this.suspect(blobId);
+    const { disk, failStop, waitDurable } = this.#options;
+    if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
+    if ((await this.#stateOf(blobId)) === "may-be-linked") return void this.#cleanupCandidates.delete(blobId);
+    await waitDurable();
+    if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
     const folder = this.pathOf(blobId);
     // One by one: removing thousands at once would fill the thread pool, which the log's syncs need.
     for (const name of await this.namesOf(blobId))
       await failStop.guard("removing a blob", () => disk.unlink(join(folder, name)));
-    await guardStage(failStop, "removing a blob", () => disk.removeTree(folder));
-    this.#suspects.delete(blobId);
+    await guardStaging(failStop, "removing a blob", () => disk.removeTree(folder));
+    this.#cleanupCandidates.delete(blobId);
   }
 
   /** A damaged file may be that of a linked blob, whose bytes can still be saved. */
@@ -143,13 +143,13 @@ export class LinkFolders {
     }
   }
 
-  #use(blobId: BlobId): () => Promise<void> {
-    this.#users.set(blobId, (this.#users.get(blobId) ?? 0) + 1);
+  #acquire(blobId: BlobId): () => Promise<void> {
+    this.#refCounts.set(blobId, (this.#refCounts.get(blobId) ?? 0) + 1);
     return async () => {
-      const left = (this.#users.get(blobId) ?? 1) - 1;
-      if (left > 0) return void this.#users.set(blobId, left);
-      this.#users.delete(blobId);
-      if (this.#suspects.has(blobId)) await this.removeIfUnused(blobId);
+      const remaining = (this.#refCounts.get(blobId) ?? 1) - 1;
+      if (remaining > 0) return void this.#refCounts.set(blobId, remaining);
+      this.#refCounts.delete(blobId);
+      if (this.#cleanupCandidates.has(blobId)) await this.removeIfUnused(blobId);
     };
   }
 }

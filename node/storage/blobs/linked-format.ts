@@ -27,7 +27,7 @@ export function extentName({ start, offset }: Extent): string {
   return `${start}.${offset}`;
 }
 
-export function endName(sizeBytes: number): string {
+export function endMarkerName(sizeBytes: number): string {
   return `${sizeBytes}.end`;
 }
 
@@ -65,6 +65,6 @@ export function extentsOfNames(names: readonly string[]): readonly Extent[] {
 
 /** The blob's size by those names; undefined where the folder is incomplete. */
 export function sizeOfNames(names: readonly string[]): number | undefined {
-  const name = names.find((each) => /^\d{1,15}\.end$/.test(each));
+  const name = names.find((candidate) => /^\d{1,15}\.end$/.test(candidate));
   return name === undefined ? undefined : Number.parseInt(name, 10);
 }

@@ -1,14 +1,19 @@
 import { join } from "node:path";
 import { hasCode } from "../../base/errors.ts";
-import { namesIn } from "../directories.ts";
+import { listDirectory } from "../directories.ts";
 import { readFailure } from "../disk-errors.ts";
-import { type BlobFile, damaged, openPath, readExactly } from "./blob-file.ts";
+import { type BlobFile, damagedError, openBlobFile, readExactly } from "./blob-file.ts";
 import type { BlobContent } from "./blob-reader.ts";
-import { extentsOffset, type Header, headerBytes } from "./format.ts";
+import { type BlobHeader, extentsOffset, headerBytes } from "./format.ts";
 import { encodeExtents, extentName, extentsOfNames, findExtent, folderSuffix } from "./linked-format.ts";
 
 /** Presents a linked blob, whose own file is open as `fd`, as if header, bytes and CRCs lay in one file. */
-export async function linkedContent(file: BlobFile, fd: number, header: Header, length: number): Promise<BlobContent> {
+export async function openLinkedContent(
+  file: BlobFile,
+  fd: number,
+  header: BlobHeader,
+  length: number,
+): Promise<BlobContent> {
   const { sizeBytes } = header.blob;
   const listAt = extentsOffset(sizeBytes);
   const extents = new ExtentFiles(file, await readExactly(file, fd, listAt, length - listAt));
@@ -30,8 +35,12 @@ export async function linkedContent(file: BlobFile, fd: number, header: Header, 
  * Plain bytes by the names in the blob's folder alone, compared with nothing. Undefined where it has no folder.
  * @throws {DepositoError} `blob-damaged`, `storage-unreadable`
  */
-export async function readUncheckedExtents(file: BlobFile, start: number, length: number): Promise<Buffer | undefined> {
-  const names = await namesIn(file.disk, file.path + folderSuffix).catch((error: unknown) => {
+export async function readUnverifiedExtents(
+  file: BlobFile,
+  start: number,
+  length: number,
+): Promise<Buffer | undefined> {
+  const names = await listDirectory(file.disk, file.path + folderSuffix).catch((error: unknown) => {
     throw readFailure(`blob ${file.blobId}`, error, "blob-damaged");
   });
   const list = encodeExtents(extentsOfNames(names));
@@ -59,7 +68,7 @@ class ExtentFiles {
     for (let filled = 0; filled < length; ) {
       const at = position + filled;
       const extent = findExtent(this.#list, at);
-      if (at < extent.start) throw damaged(this.#file.blobId, `no extent has byte ${at}`);
+      if (at < extent.start) throw damagedError(this.#file.blobId, `no extent has byte ${at}`);
       const count = Math.min(length - filled, extent.end - at);
       const fd = await this.#descriptorOf(extentName(extent));
       await readExactly(this.#file, fd, extent.offset + at - extent.start, count, into.subarray(filled));
@@ -77,8 +86,8 @@ class ExtentFiles {
     if (this.#open?.name === name) return this.#open.fd;
     this.close();
     const file = this.#file;
-    const fd = await openPath({ ...file, path: join(file.path + folderSuffix, name) }).catch((error: unknown) => {
-      throw hasCode(error, "blob-not-found") ? damaged(file.blobId, `its extent ${name} is missing`) : error;
+    const fd = await openBlobFile({ ...file, path: join(file.path + folderSuffix, name) }).catch((error: unknown) => {
+      throw hasCode(error, "blob-not-found") ? damagedError(file.blobId, `its extent ${name} is missing`) : error;
     });
     this.#open = { name, fd };
     return fd;

@@ -2,27 +2,27 @@ import { join } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Sha256, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { StorageDisk } from "../disk.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { BlobReader, FileExtent, LinkingWriter, StoredBlob } from "../types.ts";
-import { type BlobFile, damaged } from "./blob-file.ts";
+import { type BlobFile, damagedError } from "./blob-file.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
-import { isPlainFile, openFile, VerifyingReader } from "./blob-reader.ts";
-import type { ChunkBuffers } from "./chunk-buffers.ts";
+import { isPlainFile, openBlobContent, VerifyingReader } from "./blob-reader.ts";
+import type { ReadBufferPool } from "./chunk-buffers.ts";
 import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type VerifiedBlock } from "./format.ts";
-import { type Extent, encodeExtents, endName, extentName } from "./linked-format.ts";
-import type { Shelf } from "./shelf.ts";
-import { guardStage } from "./stage-errors.ts";
+import { type Extent, encodeExtents, endMarkerName, extentName } from "./linked-format.ts";
+import type { Shard } from "./shelf.ts";
+import { guardStaging } from "./stage-errors.ts";
 
 export interface LinkedWriterOptions {
   readonly blobId: BlobId;
   readonly stagePath: string;
-  readonly shelf: Shelf;
+  readonly shard: Shard;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
-  readonly buffers: ChunkBuffers;
+  readonly buffers: ReadBufferPool;
   /** Where a part lies if it has a file of its own. */
   readonly fileOf: (part: BlobId) => BlobFile;
   /** Opens a part wherever it lies. */
@@ -65,20 +65,20 @@ export class LinkedBlobWriter implements LinkingWriter {
   private constructor(options: LinkedWriterOptions, releaseFolder: () => Promise<void>) {
     this.blobId = options.blobId;
     this.#options = options;
-    this.#folder = options.shelf.links.pathOf(options.blobId);
+    this.#folder = options.shard.links.pathOf(options.blobId);
     this.#releaseFolder = releaseFolder;
     this.#table = new BlockTable(options.blobId);
   }
 
   static async open(options: LinkedWriterOptions): Promise<LinkedBlobWriter> {
-    await options.shelf.prepare();
-    return new LinkedBlobWriter(options, await options.shelf.links.create(options.blobId));
+    await options.shard.prepare();
+    return new LinkedBlobWriter(options, await options.shard.links.create(options.blobId));
   }
 
   link({ path, offsetBytes, sizeBytes }: FileExtent): Promise<boolean> {
     return this.#run(async () => {
       const isLinked = sizeBytes > 0 && (await this.#linkFile(path, offsetBytes)) !== undefined;
-      if (isLinked) await this.#cover(offsetBytes, sizeBytes);
+      if (isLinked) await this.#addLinkedExtent(offsetBytes, sizeBytes);
       return isLinked;
     });
   }
@@ -87,14 +87,14 @@ export class LinkedBlobWriter implements LinkingWriter {
     return this.#run(() => this.#add(chunk));
   }
 
-  append(part: BlobFacts, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void> {
+  append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void> {
     return this.#run(async () => {
       if (part.sizeBytes === 0) return;
       const linked = await this.#linkPart(part);
       const reader = linked ?? (await this.#options.openPart(part.blobId));
       try {
         if (reader.blob.sha256 !== part.sha256 || reader.blob.sizeBytes !== part.sizeBytes)
-          throw damaged(part.blobId, "it has other bytes than the catalog names");
+          throw damagedError(part.blobId, "it has other bytes than the catalog names");
         for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
           this.#check();
           await onChunk(chunk, linked === undefined);
@@ -113,7 +113,7 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob> {
     return this.#run(async () => {
-      const { blobId, shelf, stagePath, nextStaged, onPublished } = this.#options;
+      const { blobId, shard, stagePath, nextStaged, onPublished } = this.#options;
       const { sizeBytes, sha256 } = expected;
       const { table, tableCrc } = (this.#checksums ??= this.#table.finish());
       if (this.#sizeBytes !== sizeBytes || this.#coveredBytes !== sizeBytes || sizeBytes === 0)
@@ -121,12 +121,12 @@ export class LinkedBlobWriter implements LinkingWriter {
       if (tableCrc !== checksum)
         throw new DepositoError("digest-mismatch", `the linked bytes are not those with sha256 ${sha256}`);
       const blob: StoredBlob = { blobId, sizeBytes, sha256, staged: nextStaged() };
-      await this.#endCopy();
-      await this.#writeFile(join(this.#folder, endName(sizeBytes)), []);
+      await this.#finishCopy();
+      await this.#writeFile(join(this.#folder, endMarkerName(sizeBytes)), []);
       await this.#writeFile(stagePath, [encodeLinkedHeader({ blob, tableCrc }), table, encodeExtents(this.#extents)]);
       await this.#syncFolder();
-      await shelf.syncNames();
-      await shelf.publish([{ blobId, stagePath, sizeBytes }]);
+      await shard.syncNames();
+      await shard.publish([{ blobId, stagePath, sizeBytes }]);
       await onPublished(blobId);
       await this.#end();
       return blob;
@@ -161,18 +161,18 @@ export class LinkedBlobWriter implements LinkingWriter {
    * A reader that adds each block that it verifies to this blob; undefined where the part must be copied. It reads through the
    * link, since a repair may put another file in the part's place at any time.
    */
-  async #linkPart({ blobId, sizeBytes }: BlobFacts): Promise<BlobReader | undefined> {
+  async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<BlobReader | undefined> {
     const file = this.#options.fileOf(blobId);
     const path = await this.#linkFile(file.path, headerBytes);
     if (path === undefined) return undefined;
     const link = { ...file, path };
-    if (!(await isPlainFile(link))) throw damaged(blobId, "its header is not that of a plain file");
-    await this.#cover(headerBytes, sizeBytes);
+    if (!(await isPlainFile(link))) throw damagedError(blobId, "its header is not that of a plain file");
+    await this.#addLinkedExtent(headerBytes, sizeBytes);
     const onBlock = (block: VerifiedBlock) => {
       this.#table.addBlock(block);
       this.#sizeBytes += block.bytes.length;
     };
-    return new VerifyingReader(await openFile(link), () => undefined, onBlock);
+    return new VerifyingReader(await openBlobContent(link), () => undefined, onBlock);
   }
 
   /** The path of the link. Undefined where there is no such file, or the file system refuses: copying finds out what is wrong. */
@@ -185,8 +185,8 @@ export class LinkedBlobWriter implements LinkingWriter {
     );
   }
 
-  async #cover(offset: number, sizeBytes: number): Promise<void> {
-    await this.#endCopy();
+  async #addLinkedExtent(offset: number, sizeBytes: number): Promise<void> {
+    await this.#finishCopy();
     this.#extents.push({ start: this.#sizeBytes, offset });
     this.#coveredBytes += sizeBytes;
   }
@@ -204,12 +204,12 @@ export class LinkedBlobWriter implements LinkingWriter {
       this.#extents.push(extent);
     }
     const copy = this.#copy;
-    await guardStage(failStop, "writing an extent", () => disk.write(copy.fd, [uncovered], start - copy.start));
+    await guardStaging(failStop, "writing an extent", () => disk.write(copy.fd, [uncovered], start - copy.start));
     this.#coveredBytes = this.#sizeBytes;
-    if (this.#coveredBytes - copy.start >= maxCopiedBytes) await this.#endCopy();
+    if (this.#coveredBytes - copy.start >= maxCopiedBytes) await this.#finishCopy();
   }
 
-  async #endCopy(): Promise<void> {
+  async #finishCopy(): Promise<void> {
     if (this.#copy === undefined) return;
     await this.#sync(this.#copy.fd);
     this.#options.disk.close(this.#copy.fd);
@@ -222,7 +222,7 @@ export class LinkedBlobWriter implements LinkingWriter {
     const fd = await this.#create(path);
     try {
       if (content.length === 0) return;
-      await guardStage(failStop, "writing a stage", () => disk.write(fd, content, 0));
+      await guardStaging(failStop, "writing a stage", () => disk.write(fd, content, 0));
       await this.#sync(fd);
     } finally {
       disk.close(fd);
@@ -231,7 +231,7 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   #create(path: string): Promise<number> {
     const { disk, failStop } = this.#options;
-    return guardStage(failStop, "making a stage", () => disk.create(path));
+    return guardStaging(failStop, "making a stage", () => disk.create(path));
   }
 
   async #sync(fd: number): Promise<void> {
@@ -242,7 +242,7 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   async #syncFolder(): Promise<void> {
     const { disk, failStop, metrics } = this.#options;
-    const fd = await guardStage(failStop, "opening a directory", () => disk.open(this.#folder, "read"));
+    const fd = await guardStaging(failStop, "opening a directory", () => disk.open(this.#folder, "read"));
     try {
       await failStop.guard("syncing a directory", () => disk.syncDirectory(fd));
       metrics.directorySyncs.inc();

@@ -1,30 +1,30 @@
 import type { BlobId } from "../../base/ids.ts";
 
-type Ids = AsyncGenerator<readonly BlobId[], void, void>;
+type IdPages = AsyncGenerator<readonly BlobId[], void, void>;
 
 /** Two walks in id order as one; an id that both have comes once. Neither is asked for more before it is needed. */
-export async function* mergedIds(one: Ids, other: Ids): Ids {
-  const walks = [new Walk(one), new Walk(other)] as const;
+export async function* mergeSortedIds(left: IdPages, right: IdPages): IdPages {
+  const cursors = [new IdCursor(left), new IdCursor(right)] as const;
   try {
     for (;;) {
-      for (const walk of walks) await walk.fill();
-      const lasts = walks.flatMap(({ ids }) => ids.at(-1) ?? []);
+      for (const cursor of cursors) await cursor.fill();
+      const lasts = cursors.flatMap(({ ids }) => ids.at(-1) ?? []);
       if (lasts.length === 0) return;
       const through = lasts.reduce((low, last) => (last < low ? last : low));
-      const [first, second] = walks.map((walk) => walk.takeThrough(through)) as [BlobId[], BlobId[]];
+      const [first, second] = cursors.map((cursor) => cursor.takeThrough(through)) as [BlobId[], BlobId[]];
       yield second.length === 0 ? first : first.length === 0 ? second : [...new Set([...first, ...second])].sort();
     }
   } finally {
-    await Promise.all([one.return(), other.return()]);
+    await Promise.all([left.return(), right.return()]);
   }
 }
 
 /** One of them, and what of it has come and was not yet passed on. */
-class Walk {
+class IdCursor {
   ids: readonly BlobId[] = [];
-  readonly #source: Ids;
+  readonly #source: IdPages;
 
-  constructor(source: Ids) {
+  constructor(source: IdPages) {
     this.#source = source;
   }
 

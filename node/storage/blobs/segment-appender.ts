@@ -1,18 +1,18 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { Gathering } from "../../base/gathering.ts";
+import type { Coalescer } from "../../base/gathering.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { StorageDisk } from "../disk.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
-import { SegmentContents } from "./segment-contents.ts";
+import { SegmentFooter } from "./segment-contents.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 import { firstRecordAt } from "./segment-format.ts";
-import type { LastRecord, SegmentIndex } from "./segment-index.ts";
-import { type OpenSegment, Round, RoundBuffer } from "./segment-round.ts";
+import type { IndexEntry, SegmentIndex } from "./segment-index.ts";
+import { AppendBatch, BatchBuffer, type OpenSegment } from "./segment-round.ts";
 import type { SegmentTuning } from "./segment-tuning.ts";
 import type { SegmentUsage } from "./segment-usage.ts";
-import { guardStage } from "./stage-errors.ts";
+import { guardStaging } from "./stage-errors.ts";
 
 export interface SegmentAppenderOptions {
   readonly files: SegmentFiles;
@@ -23,7 +23,7 @@ export interface SegmentAppenderOptions {
   readonly metrics: BlobMetrics;
   readonly tuning: SegmentTuning;
   /** What a round waits for, so that others share it; undefined: nothing. */
-  readonly gathering: Gathering | undefined;
+  readonly coalescer: Coalescer | undefined;
   /** 16 bytes that cannot be guessed. */
   readonly newSalt: () => Uint8Array;
   /** The number of the next segment. */
@@ -33,17 +33,17 @@ export interface SegmentAppenderOptions {
 }
 
 /** To write so many bytes twice, as zeros first, costs more than to sync that their file has grown. */
-const muchBytes = 512 << 10;
+const skipPreallocationBytes = 512 << 10;
 
 /** What one call lays into a round. */
-export interface Turn {
+export interface AppendRequest {
   /** Blobs that it brings, and their bytes: it needs room. */
   readonly blobs: number;
   readonly bytes: number;
-  readonly lay: (round: Round) => void;
+  readonly apply: (batch: AppendBatch) => void;
 }
 
-interface Waiting extends Turn {
+interface QueuedRequest extends AppendRequest {
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -61,32 +61,32 @@ interface Waiting extends Turn {
  */
 export class SegmentAppender {
   readonly #options: SegmentAppenderOptions;
-  readonly #buffer = new RoundBuffer();
+  readonly #buffer = new BatchBuffer();
   readonly #zeros = Buffer.alloc(64 << 10);
   #segment: OpenSegment | undefined;
   #isSealDue = false;
-  #next: number;
-  #waiting: Waiting[] = [];
-  #rounds: Promise<void> | undefined;
+  #nextSegment: number;
+  #waiting: QueuedRequest[] = [];
+  #running: Promise<void> | undefined;
 
   constructor(options: SegmentAppenderOptions) {
     this.#options = options;
-    this.#next = options.nextSegment;
+    this.#nextSegment = options.nextSegment;
   }
 
   /** The number of the segment that is written to, or will be next; lower ones are sealed. */
   get current(): number {
-    return this.#segment?.number ?? this.#next;
+    return this.#segment?.number ?? this.#nextSegment;
   }
 
   /**
    * Has the turn's share of a round; resolves once that is durable and visible.
    * @throws {DepositoError} `not-enough-space`: nothing of it is kept then; `storage-failed`.
    */
-  take(turn: Turn): Promise<void> {
+  submit(request: AppendRequest): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ ...turn, resolve, reject });
-      this.#rounds ??= this.#runRounds();
+      this.#waiting.push({ ...request, resolve, reject });
+      this.#running ??= this.#runBatches();
     });
   }
 
@@ -97,84 +97,85 @@ export class SegmentAppender {
 
   /** Ends the current segment before it is full: too little of it is needed any more. */
   seal(): Promise<void> {
-    const lay = () => {
+    const apply = () => {
       this.#isSealDue = true;
     };
-    return this.take({ blobs: 0, bytes: 0, lay });
+    return this.submit({ blobs: 0, bytes: 0, apply });
   }
 
   /** Resolves when every turn is done. Nothing may be taken afterwards. */
   async close(): Promise<void> {
-    while (this.#rounds !== undefined) await this.#rounds;
+    while (this.#running !== undefined) await this.#running;
     // What failed is kept by `failStop`.
     if (this.#segment !== undefined) await this.#seal(this.#segment).catch(() => undefined);
     if (this.#segment !== undefined) this.#close(this.#segment);
     this.#segment = undefined;
   }
 
-  async #runRounds(): Promise<void> {
-    const { gathering } = this.#options;
+  async #runBatches(): Promise<void> {
+    const { coalescer } = this.#options;
     while (this.#waiting.length > 0) {
-      await (gathering && new Promise<void>((resolve) => gathering.after(resolve)));
-      const turns = this.#nextTurns();
-      gathering?.took(turns.reduce((sum, { blobs }) => sum + blobs, 0));
+      await (coalescer && new Promise<void>((resolve) => coalescer.schedule(resolve)));
+      const requests = this.#nextBatch();
+      coalescer?.recordBatchSize(requests.reduce((sum, { blobs }) => sum + blobs, 0));
       try {
-        await this.#round(turns);
-        for (const turn of turns) turn.resolve();
+        await this.#commitBatch(requests);
+        for (const request of requests) request.resolve();
       } catch (error) {
-        this.#failed(turns, error);
+        this.#handleFailure(requests, error);
       }
     }
-    this.#rounds = undefined;
+    this.#running = undefined;
   }
 
-  #nextTurns(): readonly Waiting[] {
+  #nextBatch(): readonly QueuedRequest[] {
     const { tuning } = this.#options;
     let count = 0;
     let blobs = 0;
     let bytes = 0;
-    for (const turn of this.#waiting) {
-      blobs += turn.blobs;
-      bytes += turn.bytes;
-      const isTooMuch = blobs > tuning.roundBlobs || bytes > tuning.roundBytes;
-      if (count > 0 && isTooMuch) break;
+    for (const request of this.#waiting) {
+      blobs += request.blobs;
+      bytes += request.bytes;
+      const isOverLimit = blobs > tuning.batchBlobs || bytes > tuning.batchBytes;
+      if (count > 0 && isOverLimit) break;
       count += 1;
     }
     return this.#waiting.splice(0, count);
   }
 
   /** Removals need no room in a segment: they come again without what did not fit. */
-  #failed(turns: readonly Waiting[], error: unknown): void {
-    const others = turns.filter(({ blobs }) => blobs === 0);
-    const isWithout = hasCode(error, "not-enough-space") && others.length < turns.length;
-    for (const turn of turns) if (!isWithout || turn.blobs > 0) turn.reject(error);
-    if (isWithout) this.#waiting.unshift(...others);
+  #handleFailure(requests: readonly QueuedRequest[], error: unknown): void {
+    const removals = requests.filter(({ blobs }) => blobs === 0);
+    const retriesRemovals = hasCode(error, "not-enough-space") && removals.length < requests.length;
+    for (const request of requests) if (!retriesRemovals || request.blobs > 0) request.reject(error);
+    if (retriesRemovals) this.#waiting.unshift(...removals);
   }
 
-  async #round(turns: readonly Turn[]): Promise<void> {
+  async #commitBatch(requests: readonly AppendRequest[]): Promise<void> {
     const { failStop, index, usage, metrics, tuning } = this.#options;
     failStop.check();
-    await index.ready();
-    const blobs = turns.reduce((sum, turn) => sum + turn.blobs, 0);
-    if (blobs > 0 && (!this.#isThere() || this.#current().end >= tuning.segmentBytes)) await this.#begin();
-    const round = new Round(index, this.#buffer, this.current, () => this.#current());
-    for (const turn of turns) turn.lay(round);
-    if (!round.isEmpty) {
-      await this.#append(round.finish());
+    await index.waitForCapacity();
+    const blobs = requests.reduce((sum, request) => sum + request.blobs, 0);
+    if (blobs > 0 && (!this.#hasOpenSegment() || this.#current().end >= tuning.segmentBytes))
+      await this.#startSegment();
+    const batch = new AppendBatch(index, this.#buffer, this.current, () => this.#current());
+    for (const request of requests) request.apply(batch);
+    if (!batch.isEmpty) {
+      await this.#append(batch.finish());
       metrics.commits.inc(blobs);
     }
-    const rows = new Map<BlobId, LastRecord | undefined>();
+    const rows = new Map<BlobId, IndexEntry | undefined>();
     const freed = new Set<number>();
-    for (const [blobId, { from, to }] of round.changes) {
+    for (const [blobId, { from, to }] of batch.changes) {
       rows.set(blobId, to);
-      usage.moved(from, to?.blob === undefined ? undefined : to);
+      usage.recordMove(from, to?.blob === undefined ? undefined : to);
       if (from !== undefined) freed.add(from.segment);
     }
     if (rows.size > 0) index.put(rows);
-    if (round.hasRemovals) await index.synced();
+    if (batch.hasRemovals) await index.sync();
     if (freed.size > 0) this.#options.onFreed(freed);
-    this.#buffer.shrink(2 * tuning.roundBytes);
-    if (this.#isSealDue) await this.#end();
+    this.#buffer.shrink(2 * tuning.batchBytes);
+    if (this.#isSealDue) await this.#finishSegment();
   }
 
   /** Writes and syncs the records of a round: over zeros nearly always, which is one step and can only fail for good. */
@@ -184,24 +185,24 @@ export class SegmentAppender {
     const { syncedFd, end, lengthBytes } = segment;
     if (end + records.length <= lengthBytes)
       await failStop.guard("writing a segment", () => disk.writeSynced(syncedFd, [records], end));
-    else await this.#lengthen(segment, records);
+    else await this.#extend(segment, records);
     metrics.segmentSyncs.inc();
-    segment.contents.note(records, end);
+    segment.footer.addRecords(records, end);
     segment.end += records.length;
   }
 
   /** Writes and syncs records for which there are not enough zeros, with more zeros behind them. */
-  async #lengthen(segment: OpenSegment, records: Buffer): Promise<void> {
+  async #extend(segment: OpenSegment, records: Buffer): Promise<void> {
     const { disk, failStop, tuning } = this.#options;
     const { fd, end } = segment;
-    const behind = end + records.length;
-    const isLast = behind + tuning.aheadBytes > tuning.segmentBytes;
-    const isMuch = records.length >= Math.min(tuning.aheadBytes, muchBytes);
-    for (const aheadBytes of isLast || isMuch ? [0] : [tuning.aheadBytes, 0]) {
+    const newEnd = end + records.length;
+    const isLast = newEnd + tuning.preallocateBytes > tuning.segmentBytes;
+    const isLarge = records.length >= Math.min(tuning.preallocateBytes, skipPreallocationBytes);
+    for (const preallocateBytes of isLast || isLarge ? [0] : [tuning.preallocateBytes, 0]) {
       try {
-        const parts = [records, ...this.#zerosOf(aheadBytes)];
-        await guardStage(failStop, "writing a segment", () => disk.write(fd, parts, end));
-        segment.lengthBytes = Math.max(segment.lengthBytes, behind + aheadBytes);
+        const parts = [records, ...this.#zerosOf(preallocateBytes)];
+        await guardStaging(failStop, "writing a segment", () => disk.write(fd, parts, end));
+        segment.lengthBytes = Math.max(segment.lengthBytes, newEnd + preallocateBytes);
         return await failStop.guard("syncing a segment", () => disk.syncFile(fd));
       } catch (error) {
         if (!hasCode(error, "not-enough-space")) throw error;
@@ -232,40 +233,40 @@ export class SegmentAppender {
   }
 
   /** Seals the current segment and begins the next. */
-  async #begin(): Promise<void> {
+  async #startSegment(): Promise<void> {
     const { files, index, newSalt } = this.#options;
-    const number = this.#next;
+    const number = this.#nextSegment;
     const salt = newSalt();
     const opened = await files.create(number, salt);
     if (this.#segment === undefined) await index.checkpoint(number);
-    await this.#end();
+    await this.#finishSegment();
     // Not before: a segment below `current` of which nothing is needed is removed, and nothing is in this one yet.
-    this.#next += 1;
+    this.#nextSegment += 1;
     this.#segment = {
       number,
       ...opened,
       salt,
-      contents: new SegmentContents(),
+      footer: new SegmentFooter(),
       end: firstRecordAt,
       lengthBytes: firstRecordAt,
     };
   }
 
   /** Seals the current segment before the checkpoint is behind it: no start looks at it afterwards. */
-  async #end(): Promise<void> {
-    const former = this.#segment;
+  async #finishSegment(): Promise<void> {
+    const previous = this.#segment;
     this.#isSealDue = false;
-    if (former === undefined) return;
-    await this.#seal(former);
+    if (previous === undefined) return;
+    await this.#seal(previous);
     // It may go before the next one is begun, and no other may ever have its number: the index would take those blobs for removed ones.
-    await this.#options.index.checkpoint(this.#next);
+    await this.#options.index.checkpoint(this.#nextSegment);
     this.#segment = undefined;
-    this.#close(former);
-    this.#options.onFreed([former.number]);
+    this.#close(previous);
+    this.#options.onFreed([previous.number]);
   }
 
-  #seal({ fd, contents, salt, end, lengthBytes }: OpenSegment): Promise<void> {
-    return this.#options.files.writeContents(fd, contents.finish(salt, end, lengthBytes));
+  #seal({ fd, footer, salt, end, lengthBytes }: OpenSegment): Promise<void> {
+    return this.#options.files.writeFooter(fd, footer.finish(salt, end, lengthBytes));
   }
 
   #close({ fd, syncedFd }: OpenSegment): void {
@@ -274,7 +275,7 @@ export class SegmentAppender {
   }
 
   /** False before the first record, and when the file was taken away. */
-  #isThere(): boolean {
+  #hasOpenSegment(): boolean {
     return this.#segment !== undefined && this.#options.files.has(this.#segment.number);
   }
 

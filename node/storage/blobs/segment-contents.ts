@@ -22,38 +22,38 @@ const headBytes = 32;
 const entryBytes = 72;
 const trailerBytes = 32;
 /** Between two batches others have their turn. */
-const entriesPerLot = 128;
+const entriesPerPage = 128;
 /** Of a blob's header, what an entry has of it. */
-const factsFrom = 16;
-const factsBytes = 64;
+const infoOffset = 16;
+const infoBytes = 64;
 const sizeAt = 64;
 
 type ReadBytes = (offset: number, length: number) => Promise<Buffer | undefined>;
 
 /** Gathers what is appended to one segment. */
-export class SegmentContents {
+export class SegmentFooter {
   #bytes = Buffer.allocUnsafe(headBytes + 64 * entryBytes);
   #count = 0;
 
   /** Records as they were appended at `offset`, one behind the other. */
-  note(records: Buffer, offset: number): void {
+  addRecords(records: Buffer, offset: number): void {
     for (let at = 0; at < records.length; ) {
-      this.#add(offset + at, records.subarray(at + factsFrom, at + factsFrom + factsBytes));
+      this.#add(offset + at, records.subarray(at + infoOffset, at + infoOffset + infoBytes));
       at += blobRecordBytes(readUInt64(records, at + sizeAt));
     }
   }
 
   /** What was read of records that nobody noted when they were appended. */
-  noteRead(events: readonly SegmentEvent[]): void {
-    const facts = Buffer.alloc(factsBytes);
+  addEvents(events: readonly SegmentEvent[]): void {
+    const info = Buffer.alloc(infoBytes);
     for (const event of events) {
       if (event.type === "skipped") continue;
       const { blobId, sha256, sizeBytes, staged: number } = event.row.blob;
-      writeId(facts, blobId, 0);
-      facts.write(sha256, idBytes, "hex");
-      writeUInt64(facts, sizeBytes, 48);
-      writeUInt64(facts, number, 56);
-      this.#add(event.row.offset, facts);
+      writeId(info, blobId, 0);
+      info.write(sha256, idBytes, "hex");
+      writeUInt64(info, sizeBytes, 48);
+      writeUInt64(info, number, 56);
+      this.#add(event.row.offset, info);
     }
   }
 
@@ -76,15 +76,15 @@ export class SegmentContents {
     return { bytes, offset };
   }
 
-  #add(offset: number, facts: Buffer): void {
+  #add(offset: number, info: Buffer): void {
     const at = headBytes + entryBytes * this.#count;
     if (at + entryBytes > this.#bytes.length) {
-      const former = this.#bytes;
-      this.#bytes = Buffer.allocUnsafe(2 * former.length);
-      former.copy(this.#bytes, 0, 0, at);
+      const previous = this.#bytes;
+      this.#bytes = Buffer.allocUnsafe(2 * previous.length);
+      previous.copy(this.#bytes, 0, 0, at);
     }
     writeUInt64(this.#bytes, offset, at);
-    facts.copy(this.#bytes, at + 8);
+    info.copy(this.#bytes, at + 8);
     this.#count += 1;
   }
 }
@@ -93,47 +93,47 @@ export class SegmentContents {
  * What a segment says, in the order in which it was written: from its end, or else from all its records.
  * @throws what the disk says of what it does not show
  */
-export async function* eventsIn(
+export async function* scanSegment(
   files: Pick<SegmentFiles, "read" | "sizeOf">,
   segment: number,
   readSegment: ReadSegment = (offset, length) => files.read(segment, offset, length),
 ): AsyncGenerator<readonly SegmentEvent[], void, void> {
-  const contents = await contentsOf((await files.sizeOf(segment)) ?? 0, readSegment);
-  if (contents === undefined) return yield* replaySegment(segment, readSegment);
-  const count = contents.readUInt32BE(8);
-  for (let from = 0; from < count; from += entriesPerLot)
+  const footer = await readVerifiedFooter((await files.sizeOf(segment)) ?? 0, readSegment);
+  if (footer === undefined) return yield* replaySegment(segment, readSegment);
+  const count = footer.readUInt32BE(8);
+  for (let from = 0; from < count; from += entriesPerPage)
     yield Array.from(
-      { length: Math.min(entriesPerLot, count - from) },
-      (_, each) => headBytes + entryBytes * (from + each),
-    ).flatMap((at) => eventAt(contents, at, segment) ?? []);
+      { length: Math.min(entriesPerPage, count - from) },
+      (_, index) => headBytes + entryBytes * (from + index),
+    ).flatMap((at) => eventAt(footer, at, segment) ?? []);
 }
 
-/** Whether a segment says at its end what is in it. @throws as `eventsIn` */
+/** Whether a segment says at its end what is in it. @throws as `scanSegment` */
 export async function isSealed(
   files: Pick<SegmentFiles, "sizeOf">,
   segment: number,
   readSegment: ReadSegment,
 ): Promise<boolean> {
-  return (await contentsOf((await files.sizeOf(segment)) ?? 0, readSegment)) !== undefined;
+  return (await readVerifiedFooter((await files.sizeOf(segment)) ?? 0, readSegment)) !== undefined;
 }
 
 /** What records have of a segment's salt, by its contents; undefined when it has none, or they are damaged. */
-export async function saltInContents(sizeBytes: number, read: ReadBytes): Promise<Uint8Array | undefined> {
-  const contents = await readContents(sizeBytes, read);
-  return contents && Buffer.from(contents.subarray(16, 24));
+export async function saltFromFooter(sizeBytes: number, read: ReadBytes): Promise<Uint8Array | undefined> {
+  const footer = await readFooter(sizeBytes, read);
+  return footer && Buffer.from(footer.subarray(16, 24));
 }
 
-async function contentsOf(sizeBytes: number, readSegment: ReadSegment): Promise<Buffer | undefined> {
+async function readVerifiedFooter(sizeBytes: number, readSegment: ReadSegment): Promise<Buffer | undefined> {
   let salt: Uint8Array | undefined;
-  const contents = await readContents(sizeBytes, async (offset, length) => {
+  const footer = await readFooter(sizeBytes, async (offset, length) => {
     const part = await readSegment(offset, length);
     salt = part?.salt;
     return part?.bytes;
   });
-  return salt !== undefined && contents?.subarray(16, 24).equals(salt.subarray(0, 8)) === true ? contents : undefined;
+  return salt !== undefined && footer?.subarray(16, 24).equals(salt.subarray(0, 8)) === true ? footer : undefined;
 }
 
-async function readContents(sizeBytes: number, read: ReadBytes): Promise<Buffer | undefined> {
+async function readFooter(sizeBytes: number, read: ReadBytes): Promise<Buffer | undefined> {
   if (sizeBytes < firstRecordAt + headBytes + trailerBytes) return undefined;
   const trailer = await read(sizeBytes - trailerBytes, trailerBytes);
   if (trailer?.length !== trailerBytes || !magic.equals(trailer.subarray(0, 8))) return undefined;
@@ -144,12 +144,12 @@ async function readContents(sizeBytes: number, read: ReadBytes): Promise<Buffer 
   return bytes !== undefined && crc32(bytes) === trailer.readUInt32BE(16) ? bytes : undefined;
 }
 
-function eventAt(contents: Buffer, at: number, segment: number): SegmentEvent | undefined {
-  const offset = readUInt64(contents, at);
-  const blobId = readId(contents, at + 8);
-  const number = readUInt64(contents, at + 64);
+function eventAt(footer: Buffer, at: number, segment: number): SegmentEvent | undefined {
+  const offset = readUInt64(footer, at);
+  const blobId = readId(footer, at + 8);
+  const number = readUInt64(footer, at + 64);
   if (number === 0) return undefined;
-  const sha256 = contents.toString("hex", at + 24, at + 56) as Sha256;
-  const blob = { blobId, sha256, sizeBytes: readUInt64(contents, at + 56), staged: staged(number) };
+  const sha256 = footer.toString("hex", at + 24, at + 56) as Sha256;
+  const blob = { blobId, sha256, sizeBytes: readUInt64(footer, at + 56), staged: staged(number) };
   return { type: "stored", row: { blob, segment, offset } };
 }

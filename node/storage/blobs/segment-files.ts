@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
-import { namesIn } from "../directories.ts";
-import { type StorageDisk, systemCode } from "../disk.ts";
+import { listDirectory } from "../directories.ts";
+import { type StorageDisk, systemErrorCode } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
-import { type SegmentContents, saltInContents } from "./segment-contents.ts";
+import { type SegmentFooter, saltFromFooter } from "./segment-contents.ts";
 import { aligned, decodeSegmentHeader, encodeSegmentHeader, firstRecordAt } from "./segment-format.ts";
-import { guardStage } from "./stage-errors.ts";
+import { guardStaging } from "./stage-errors.ts";
 
 export interface SegmentFilesOptions {
   readonly path: string;
@@ -23,15 +23,15 @@ export interface SegmentBytes {
   readonly hasGaps?: boolean;
 }
 
-interface Opened {
+interface OpenedFile {
   readonly fd: number;
   readonly salt: Uint8Array | undefined;
 }
 
 interface SegmentFile {
   readonly number: number;
-  opening: Promise<Opened> | undefined;
-  opened: Opened | undefined;
+  opening: Promise<OpenedFile> | undefined;
+  opened: OpenedFile | undefined;
   /** Reads under way. */
   readers: number;
 }
@@ -51,15 +51,15 @@ export class SegmentFiles {
   readonly #directory: number;
   readonly #files = new Map<number, SegmentFile>();
   /** Those that were there and are not: they may be put back. */
-  readonly #away = new Set<number>();
+  readonly #missingNumbers = new Set<number>();
   /** Those that are open, the one that was not used for longest first. */
   readonly #open = new Set<SegmentFile>();
-  #isMarked: boolean;
+  #hasMountMarker: boolean;
 
   private constructor(options: SegmentFilesOptions, directory: number, names: readonly string[]) {
     this.#options = options;
     this.#directory = directory;
-    this.#isMarked = names.includes(mark);
+    this.#hasMountMarker = names.includes(mountMarker);
     const numbers = names.filter((name) => segmentName.test(name)).map(Number);
     for (const number of numbers.toSorted((one, other) => one - other)) this.#add(number);
   }
@@ -71,12 +71,12 @@ export class SegmentFiles {
     const directory = await disk.open(path, "read");
     // Names that an earlier run has made, but not synced, are built upon from now on.
     await disk.syncDirectory(directory);
-    return new SegmentFiles(options, directory, await namesIn(disk, path));
+    return new SegmentFiles(options, directory, await listDirectory(disk, path));
   }
 
   /** Whether nothing here tells that this is the folder, and not an empty mount point in its place. */
-  get mayBeElsewhere(): boolean {
-    return !this.#isMarked && this.#files.size === 0;
+  get mayBeUnmounted(): boolean {
+    return !this.#hasMountMarker && this.#files.size === 0;
   }
 
   /** Ascending. */
@@ -100,19 +100,20 @@ export class SegmentFiles {
     const { disk, failStop } = this.#options;
     const path = this.pathOf(number);
     // What is stored below the mount point of a volume that went away would be hidden once that is back.
-    if (this.#isMarked) await guardStage(failStop, "looking for the folder of segments", () => this.#findMark());
+    if (this.#hasMountMarker)
+      await guardStaging(failStop, "looking for the folder of segments", () => this.#requireMountMarker());
     else
-      await guardStage(failStop, "marking the folder of segments", () =>
-        disk.makeDirectory(join(this.#options.path, mark)),
+      await guardStaging(failStop, "marking the folder of segments", () =>
+        disk.makeDirectory(join(this.#options.path, mountMarker)),
       );
-    this.#isMarked = true;
-    const fd = await guardStage(failStop, "making a segment", () => disk.create(path));
+    this.#hasMountMarker = true;
+    const fd = await guardStaging(failStop, "making a segment", () => disk.create(path));
     let syncedFd: number;
     try {
       const header = encodeSegmentHeader(number, salt);
-      await guardStage(failStop, "beginning a segment", () => disk.write(fd, [header], 0));
+      await guardStaging(failStop, "beginning a segment", () => disk.write(fd, [header], 0));
       await failStop.guard("syncing the names of segments", () => disk.syncDirectory(this.#directory));
-      syncedFd = await guardStage(failStop, "opening a segment", () => disk.open(path, "synced"));
+      syncedFd = await guardStaging(failStop, "opening a segment", () => disk.open(path, "synced"));
     } catch (error) {
       disk.close(fd);
       // The next store makes it again, under the same name.
@@ -130,16 +131,16 @@ export class SegmentFiles {
     if (file === undefined) return undefined;
     file.readers += 1;
     try {
-      const opened = file.opened ?? (await this.#opened(file));
+      const opened = file.opened ?? (await this.#ensureOpen(file));
       if (opened === undefined) return undefined;
       this.#open.delete(file);
       this.#open.add(file);
       const bytes = Buffer.allocUnsafe(length);
-      const got = await this.#options.disk.read(opened.fd, bytes, offset);
-      return { bytes: bytes.subarray(0, got), salt: opened.salt };
+      const bytesRead = await this.#options.disk.read(opened.fd, bytes, offset);
+      return { bytes: bytes.subarray(0, bytesRead), salt: opened.salt };
     } finally {
       file.readers -= 1;
-      this.#closeSome(file);
+      this.#evictDescriptors(file);
     }
   }
 
@@ -147,7 +148,7 @@ export class SegmentFiles {
    * As `read`, with zeros for the pages that the disk cannot read any more: one of them must not hide the records behind it.
    * @throws what the disk says of the segment's first page: without its header no record is known.
    */
-  async readAround(number: number, offset: number, length: number): Promise<SegmentBytes | undefined> {
+  async readSkippingBadPages(number: number, offset: number, length: number): Promise<SegmentBytes | undefined> {
     try {
       return await this.read(number, offset, length);
     } catch (error) {
@@ -171,19 +172,20 @@ export class SegmentFiles {
   }
 
   /** Sees which segments were taken away or put back; the latter are told. @throws {DepositoError} `storage-unreadable` */
-  async lookAgain(): Promise<readonly number[]> {
+  async rescan(): Promise<readonly number[]> {
     const { path, disk } = this.#options;
     // Before the names: a segment that is made meanwhile is not among them.
     const known = this.numbers;
-    const names = await namesIn(disk, path).catch((error: unknown) => {
+    const names = await listDirectory(disk, path).catch((error: unknown) => {
       throw readFailure(path, error, "storage-unreadable");
     });
-    if (this.#isMarked && !names.includes(mark)) throw new DepositoError("storage-unreadable", `${path} is away`);
-    const there = new Set(names);
-    for (const number of known) if (!there.has(nameOf(number))) this.#missing(number);
-    const returned = [...this.#away].filter((number) => there.has(nameOf(number)));
+    if (this.#hasMountMarker && !names.includes(mountMarker))
+      throw new DepositoError("storage-unreadable", `${path} is away`);
+    const present = new Set(names);
+    for (const number of known) if (!present.has(nameOf(number))) this.#markMissing(number);
+    const returned = [...this.#missingNumbers].filter((number) => present.has(nameOf(number)));
     for (const number of returned) {
-      this.#away.delete(number);
+      this.#missingNumbers.delete(number);
       this.#add(number);
     }
     return returned;
@@ -206,7 +208,7 @@ export class SegmentFiles {
   }
 
   /** Has a segment that a killed process has left say what is in it, so that its records do not hang on its first page alone. */
-  async seal(number: number, contents: SegmentContents): Promise<void> {
+  async seal(number: number, footer: SegmentFooter): Promise<void> {
     const { disk } = this.#options;
     const salt = (await this.read(number, 0, 0))?.salt;
     if (salt === undefined) return;
@@ -215,17 +217,17 @@ export class SegmentFiles {
     if (fd === undefined) return;
     try {
       const sizeBytes = disk.sizeOf(fd);
-      await this.writeContents(fd, contents.finish(salt, aligned(sizeBytes), sizeBytes));
+      await this.writeFooter(fd, footer.finish(salt, aligned(sizeBytes), sizeBytes));
     } finally {
       disk.close(fd);
     }
   }
 
   /** Durable when it resolves, unless the disk is full: without it, the records are read. */
-  async writeContents(fd: number, { bytes, offset }: ReturnType<SegmentContents["finish"]>): Promise<void> {
+  async writeFooter(fd: number, { bytes, offset }: ReturnType<SegmentFooter["finish"]>): Promise<void> {
     const { disk, failStop } = this.#options;
     try {
-      await guardStage(failStop, "sealing a segment", () => disk.write(fd, [bytes], offset));
+      await guardStaging(failStop, "sealing a segment", () => disk.write(fd, [bytes], offset));
     } catch (error) {
       if (!hasCode(error, "not-enough-space")) throw error;
       return;
@@ -233,12 +235,12 @@ export class SegmentFiles {
     await failStop.guard("syncing a segment", () => disk.syncFile(fd));
   }
 
-  /** Removes a segment; `SegmentRewriter` alone may, and says when. */
+  /** Removes a segment; `SegmentCompactor` alone may, and says when. */
   async remove(number: number): Promise<void> {
     const { disk, failStop } = this.#options;
     const file = this.#files.get(number);
     this.#files.delete(number);
-    if (file !== undefined) this.#closeSome(file);
+    if (file !== undefined) this.#evictDescriptors(file);
     await failStop.guard("removing a segment", async () => {
       await disk.unlink(this.pathOf(number));
       // What is known of its records is forgotten next: a power cut must not bring them back.
@@ -252,38 +254,38 @@ export class SegmentFiles {
   }
 
   /** @throws what the disk says where the path does not lead to this folder any more */
-  async #findMark(): Promise<void> {
-    await this.#options.disk.names(join(this.#options.path, mark));
+  async #requireMountMarker(): Promise<void> {
+    await this.#options.disk.names(join(this.#options.path, mountMarker));
   }
 
-  #missing(number: number): void {
+  #markMissing(number: number): void {
     this.#files.delete(number);
-    this.#away.add(number);
+    this.#missingNumbers.add(number);
   }
 
   #add(number: number): void {
     this.#files.set(number, { number, opening: undefined, opened: undefined, readers: 0 });
   }
 
-  async #opened(file: SegmentFile): Promise<Opened | undefined> {
+  async #ensureOpen(file: SegmentFile): Promise<OpenedFile | undefined> {
     try {
       file.opening ??= this.#openFile(file).finally(() => {
         file.opening = undefined;
       });
       return await file.opening;
     } catch (error) {
-      if (systemCode(error) !== "ENOENT") throw error;
-      if (this.#isMarked) await this.#findMark();
-      this.#missing(file.number);
+      if (systemErrorCode(error) !== "ENOENT") throw error;
+      if (this.#hasMountMarker) await this.#requireMountMarker();
+      this.#markMissing(file.number);
       return undefined;
     }
   }
 
-  async #openFile(file: SegmentFile): Promise<Opened> {
+  async #openFile(file: SegmentFile): Promise<OpenedFile> {
     const { disk } = this.#options;
     const fd = await disk.open(this.pathOf(file.number), "read");
     try {
-      file.opened = { fd, salt: await this.#saltOf(fd, file.number) };
+      file.opened = { fd, salt: await this.#readSalt(fd, file.number) };
       this.#open.add(file);
       return file.opened;
     } catch (error) {
@@ -293,26 +295,26 @@ export class SegmentFiles {
   }
 
   /** Undefined when nothing tells it, or the file is that of another segment. @throws what the disk says where it shows none */
-  async #saltOf(fd: number, number: number): Promise<Uint8Array | undefined> {
+  async #readSalt(fd: number, number: number): Promise<Uint8Array | undefined> {
     const { disk } = this.#options;
     const read = async (offset: number, length: number) => {
       const bytes = Buffer.alloc(length);
       return bytes.subarray(0, await disk.read(fd, bytes, offset));
     };
-    const inContents = () => saltInContents(disk.sizeOf(fd), read);
+    const fromFooter = () => saltFromFooter(disk.sizeOf(fd), read);
     try {
       const header = decodeSegmentHeader(await read(0, firstRecordAt));
-      if (header === undefined) return await inContents();
+      if (header === undefined) return await fromFooter();
       return header.number === number ? header.salt : undefined;
     } catch (error) {
-      const salt = isUnreadable(error) ? await inContents().catch(() => undefined) : undefined;
+      const salt = isUnreadable(error) ? await fromFooter().catch(() => undefined) : undefined;
       if (salt === undefined) throw error;
       return salt;
     }
   }
 
   /** Closes `file` if it was removed, and what was not used for longest if there are too many. */
-  #closeSome(file: SegmentFile): void {
+  #evictDescriptors(file: SegmentFile): void {
     if (!this.#files.has(file.number) && file.readers === 0) this.#close(file);
     for (const oldest of this.#open) {
       if (this.#open.size <= maxOpen) return;
@@ -329,7 +331,7 @@ export class SegmentFiles {
 
 /** Whether that is what the disk says, and not what became of it here. */
 export function isUnreadable(error: unknown): boolean {
-  return !(error instanceof DepositoError) && systemCode(error) !== undefined;
+  return !(error instanceof DepositoError) && systemErrorCode(error) !== undefined;
 }
 
 function nameOf(number: number): string {
@@ -337,5 +339,5 @@ function nameOf(number: number): string {
 }
 
 /** Made with the first segment. */
-const mark = "mounted";
+const mountMarker = "mounted";
 const segmentName = /^[0-9]{8,15}$/;

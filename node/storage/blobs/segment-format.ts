@@ -1,14 +1,14 @@
 import { crc32 } from "node:zlib";
 import { invariant } from "../../base/invariant.ts";
 import {
+  type BlobHeader,
   fileBytes,
   findHeader,
-  type Header,
   headerBytes,
   idBytes,
   isIntact,
+  type RecordLocation,
   readUInt64,
-  type Spot,
   writeUInt64,
 } from "./format.ts";
 
@@ -72,45 +72,43 @@ export function encodeSegmentHeader(number: number, salt: Uint8Array): Buffer {
 }
 
 /** The number and the salt that the beginning of a segment tells; undefined when both headers are damaged. */
-export function decodeSegmentHeader(
-  beginning: Buffer,
-): { readonly number: number; readonly salt: Uint8Array } | undefined {
+export function decodeSegmentHeader(head: Buffer): { readonly number: number; readonly salt: Uint8Array } | undefined {
   for (const at of [0, secondHeaderAt]) {
-    const header = beginning.subarray(at, at + segmentHeaderBytes);
+    const header = head.subarray(at, at + segmentHeaderBytes);
     if (header.length < segmentHeaderBytes || header.readUInt32BE(40) !== crc32(header.subarray(0, 40))) continue;
-    const isIt = magic.equals(header.subarray(0, 8)) && header.readUInt32BE(8) === formatVersion;
-    if (isIt) return { number: readUInt64(header, 16), salt: Buffer.from(header.subarray(24, 24 + saltBytes)) };
+    const matches = magic.equals(header.subarray(0, 8)) && header.readUInt32BE(8) === formatVersion;
+    if (matches) return { number: readUInt64(header, 16), salt: Buffer.from(header.subarray(24, 24 + saltBytes)) };
   }
   return undefined;
 }
 
 /** What stands at `offset` of a segment with this salt. */
-export function spotOf(salt: Uint8Array, offset: number): Spot {
+export function recordLocation(salt: Uint8Array, offset: number): RecordLocation {
   return { salt: salt.subarray(0, 8), offset };
 }
 
 /** What stands somewhere in a segment. */
 export type FoundRecord =
-  | { readonly type: "blob"; readonly header: Header; readonly lengthBytes: number; readonly isIntact: boolean }
+  | { readonly type: "blob"; readonly header: BlobHeader; readonly lengthBytes: number; readonly isIntact: boolean }
   | { readonly type: "removals"; readonly lengthBytes: number }
   /** Its end is not in the bytes that were given. */
   | { readonly type: "cut-off"; readonly lengthBytes: number };
 
-/** The record that begins with `bytes`, which stand at `spot`; undefined: none, or none that can be read any more. */
-export function findRecord(bytes: Buffer, spot: Spot): FoundRecord | undefined {
-  const header = findHeader(bytes, spot);
+/** The record that begins with `bytes`, which stand at `location`; undefined: none, or none that can be read any more. */
+export function findRecord(bytes: Buffer, location: RecordLocation): FoundRecord | undefined {
+  const header = findHeader(bytes, location);
   if (header !== undefined) {
     const lengthBytes = blobRecordBytes(header.blob.sizeBytes);
     if (bytes.length < lengthBytes) return { type: "cut-off", lengthBytes };
     return { type: "blob", header, lengthBytes, isIntact: isIntact(bytes, header) };
   }
-  return findRemovals(bytes, spot);
+  return findRemovals(bytes, location);
 }
 
 /** Fewer bytes than these cannot tell whether a record begins with them. */
-export const recognizableBytes = headerBytes;
+export const minRecordPrefixBytes = headerBytes;
 
-function findRemovals(bytes: Buffer, { salt, offset }: Spot): FoundRecord | undefined {
+function findRemovals(bytes: Buffer, { salt, offset }: RecordLocation): FoundRecord | undefined {
   if (bytes.length < idsAt || bytes.readUInt32BE(0) !== removalMagicStart) return undefined;
   if (!removalMagic.equals(bytes.subarray(0, 8)) || readUInt64(bytes, 24) !== offset) return undefined;
   const count = bytes.readUInt32BE(8);

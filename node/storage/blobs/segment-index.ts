@@ -4,16 +4,16 @@ import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, type Sha256, staged } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Write } from "../../catalog/types.ts";
-import { namesIn } from "../directories.ts";
-import { type KeyRange, LevelLockedError, type LevelSnapshot, type Row, type StorageDisk } from "../disk.ts";
-import { findingOf, readFailure } from "../disk-errors.ts";
+import { listDirectory } from "../directories.ts";
+import { type KeyRange, LevelDbLockedError, type LevelDbSnapshot, type Row, type StorageDisk } from "../disk.ts";
+import { classifyDiskError, readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { Layout } from "../layout.ts";
-import { createLevel, type LevelOptions, LevelStore } from "../level.ts";
+import { createLevelDb, type LevelDbOptions, LevelDbStore } from "../level.ts";
 import type { StoredBlob } from "../types.ts";
 import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "./format.ts";
-import { KnownIds } from "./known-ids.ts";
-import { SegmentNotes } from "./segment-notes.ts";
+import { IdBloomFilter } from "./known-ids.ts";
+import { SegmentSet } from "./segment-notes.ts";
 
 /** A blob in a segment, and where its record begins there. */
 export interface SegmentRow {
@@ -23,17 +23,17 @@ export interface SegmentRow {
 }
 
 /** What stands there of a blob, and before, counts no longer. */
-interface Removal {
+interface Tombstone {
   readonly blob?: undefined;
   readonly segment: number;
   readonly offset: number;
 }
 
 /** The last that is known of a blob. */
-export type LastRecord = SegmentRow | Removal;
+export type IndexEntry = SegmentRow | Tombstone;
 
 /** Rows that change; undefined: goes. */
-export type RowChanges = ReadonlyMap<BlobId, LastRecord | undefined>;
+export type RowChanges = ReadonlyMap<BlobId, IndexEntry | undefined>;
 
 export interface SegmentIndexOptions {
   readonly layout: Layout;
@@ -46,7 +46,7 @@ export interface SegmentIndexOptions {
 
 const memory = { writeBufferBytes: 8 << 20, cacheBytes: 32 << 20 };
 /** Beyond so many rows that LevelDB has not got, further writes wait. */
-const maxFresh = 8192;
+const maxPendingRows = 8192;
 /** So many rows are worth a batch; fewer stay in memory, for the segments have them. */
 const batchRows = 64;
 /** A walk over all of them is made of pieces that no request notices. */
@@ -69,22 +69,22 @@ const rowsPerPage = 250;
  * are there again, and orphaned. So is a row with a wrong checksum: until then nothing is said of its blob.
  */
 export class SegmentIndex {
-  readonly #level: LevelStore;
+  readonly #db: LevelDbStore;
   readonly #options: SegmentIndexOptions;
-  readonly #known = new KnownIds();
+  readonly #bloomFilter = new IdBloomFilter();
   /** Blobs whose rows were found damaged. */
   readonly #damaged = new Set<BlobId>();
-  #fresh = new Map<BlobId, LastRecord | undefined>();
+  #pending = new Map<BlobId, IndexEntry | undefined>();
   /** On the way into LevelDB. */
-  #leaving: RowChanges = new Map();
+  #writing: RowChanges = new Map();
   #flushing: Promise<void> | undefined;
 
-  readonly halfMoved: SegmentNotes;
-  readonly unread: SegmentNotes;
+  readonly compacting: SegmentSet;
+  readonly unread: SegmentSet;
 
-  private constructor({ store, halfMoved, unread }: Opened, options: SegmentIndexOptions) {
-    this.#level = store;
-    this.halfMoved = halfMoved;
+  private constructor({ store, compacting, unread }: Opened, options: SegmentIndexOptions) {
+    this.#db = store;
+    this.compacting = compacting;
     this.unread = unread;
     this.#options = options;
   }
@@ -94,15 +94,15 @@ export class SegmentIndex {
     options: SegmentIndexOptions,
   ): Promise<{ readonly index: SegmentIndex; readonly checkpoint: number }> {
     const { layout, disk, failStop, logger } = options;
-    const level: LevelOptions = { path: layout.segmentIndex, memory, disk, failStop, openLevels: new Set() };
-    const names = await failStop.guard("looking for the index", () => namesIn(disk, layout.root));
-    if (names.includes(basename(level.path))) {
-      const found = await openExisting(level);
+    const dbOptions: LevelDbOptions = { path: layout.segmentIndex, memory, disk, failStop, openDatabases: new Set() };
+    const names = await failStop.guard("looking for the index", () => listDirectory(disk, layout.root));
+    if (names.includes(basename(dbOptions.path))) {
+      const found = await openExisting(dbOptions);
       if (typeof found !== "string") return { index: new SegmentIndex(found, options), checkpoint: found.checkpoint };
       logger.error({ finding: found }, "the index of the segments cannot be used: it is made anew from them");
-      await failStop.guard("removing a damaged index", () => disk.removeTree(level.path));
+      await failStop.guard("removing a damaged index", () => disk.removeTree(dbOptions.path));
     }
-    return { index: new SegmentIndex(await withNotes(await createLevel(level)), options), checkpoint: 0 };
+    return { index: new SegmentIndex(await openSegmentSets(await createLevelDb(dbOptions)), options), checkpoint: 0 };
   }
 
   /**
@@ -117,34 +117,34 @@ export class SegmentIndex {
   }
 
   /** @throws {DepositoError} `storage-unreadable` when the disk does not show the row now; `storage-failed` when LevelDB is damaged. */
-  last(blobId: BlobId): LastRecord | "damaged" | undefined {
-    for (const changes of [this.#fresh, this.#leaving]) if (changes.has(blobId)) return changes.get(blobId);
+  last(blobId: BlobId): IndexEntry | "damaged" | undefined {
+    for (const changes of [this.#pending, this.#writing]) if (changes.has(blobId)) return changes.get(blobId);
     const key = keyOf(blobId);
-    if (!this.#known.mayHave(key)) return undefined;
+    if (!this.#bloomFilter.mayContain(key)) return undefined;
     let value: Uint8Array | undefined;
     try {
-      value = this.#level.get(key);
+      value = this.#db.get(key);
     } catch (error) {
       throw this.#failure(`the index of the segments, asked for blob ${blobId},`, error);
     }
     return value === undefined ? undefined : (this.#decode({ key, value }) ?? "damaged");
   }
 
-  /** Whether rows were found damaged since `forgetDamaged`. */
+  /** Whether rows were found damaged since `dropDamagedRows`. */
   get hasDamaged(): boolean {
     return this.#damaged.size > 0;
   }
 
   /** Every segment was held against the index: the rows that are still damaged stand for nothing. */
-  async forgetDamaged(): Promise<void> {
-    await this.flushed();
+  async dropDamagedRows(): Promise<void> {
+    await this.flush();
     const keys = [...this.#damaged].map(keyOf);
     this.#damaged.clear();
     const damaged = keys.filter((key) => {
-      const value = this.#level.get(key);
-      return value !== undefined && decodeLast({ key, value }) === undefined;
+      const value = this.#db.get(key);
+      return value !== undefined && decodeIndexEntry({ key, value }) === undefined;
     });
-    await this.#level.write(
+    await this.#db.write(
       damaged.map((key) => ({ key, value: undefined })),
       { sync: false },
     );
@@ -152,31 +152,31 @@ export class SegmentIndex {
 
   /** Seen by every later call; in LevelDB with others, or when that is asked for. */
   put(changes: RowChanges): void {
-    for (const [blobId, row] of changes) this.#fresh.set(blobId, row);
-    if (this.#fresh.size >= batchRows) this.#flushing ??= this.#flush();
+    for (const [blobId, row] of changes) this.#pending.set(blobId, row);
+    if (this.#pending.size >= batchRows) this.#flushing ??= this.#flush();
   }
 
   /** Resolves when LevelDB is not too far behind. */
-  async ready(): Promise<void> {
-    if (this.#fresh.size > maxFresh) await this.flushed();
+  async waitForCapacity(): Promise<void> {
+    if (this.#pending.size > maxPendingRows) await this.flush();
   }
 
   /** Resolves when LevelDB has every row there is now. @throws {DepositoError} `storage-failed` */
-  async flushed(): Promise<void> {
-    await this.#emptied();
+  async flush(): Promise<void> {
+    await this.#drain();
     this.#options.failStop.check();
   }
 
   /** Resolves when all that was put is durable. @throws {DepositoError} `storage-failed` */
-  async synced(): Promise<void> {
-    await this.flushed();
-    await this.#level.sync();
+  async sync(): Promise<void> {
+    await this.flush();
+    await this.#db.sync();
   }
 
   /** Everything that stands in segments before `segment` has been put; durable when it resolves. */
   async checkpoint(segment: number): Promise<void> {
-    await this.synced();
-    await this.#level.write([checkpointRow(segment)], { sync: true });
+    await this.sync();
+    await this.#db.write([checkpointRow(segment)], { sync: true });
   }
 
   /** At most `limit` rows of ids after `after`, in their order, with where to go on; undefined: that was all. */
@@ -184,8 +184,8 @@ export class SegmentIndex {
     after: BlobId | undefined,
     limit: number,
   ): Promise<{ readonly rows: readonly SegmentRow[]; readonly next: BlobId | undefined }> {
-    await this.flushed();
-    const found = await this.#level.first(blobsAfter(after), limit).catch((error: unknown) => {
+    await this.flush();
+    const found = await this.#db.first(blobsAfter(after), limit).catch((error: unknown) => {
       throw this.#failure("the index of the segments", error);
     });
     const last = found.length < limit ? undefined : found.at(-1);
@@ -197,44 +197,44 @@ export class SegmentIndex {
    * walked over, a blob that there never was is not looked for in LevelDB any more.
    */
   snapshot(): { rows(after?: BlobId): AsyncGenerator<readonly SegmentRow[]>; close(): Promise<void> } {
-    const snapshot = this.#level.snapshot();
+    const snapshot = this.#db.snapshot();
     return { rows: (after) => this.#rowsOf(snapshot, after), close: () => snapshot.close() };
   }
 
   async close(): Promise<void> {
-    await this.#emptied();
-    await this.#level.close();
+    await this.#drain();
+    await this.#db.close();
   }
 
-  async #emptied(): Promise<void> {
-    if (this.#fresh.size > 0) this.#flushing ??= this.#flush();
+  async #drain(): Promise<void> {
+    if (this.#pending.size > 0) this.#flushing ??= this.#flush();
     while (this.#flushing !== undefined) await this.#flushing;
   }
 
-  async *#rowsOf(snapshot: LevelSnapshot, after: BlobId | undefined): AsyncGenerator<readonly SegmentRow[]> {
+  async *#rowsOf(snapshot: LevelDbSnapshot, after: BlobId | undefined): AsyncGenerator<readonly SegmentRow[]> {
     let range = blobsAfter(after);
     // A page has all its rows or fails; a longer walk tells only at its end that it has passed over some.
     for (let isLast = false; !isLast; ) {
       const rows = await snapshot.first(range, rowsPerPage);
-      for (const { key } of rows) this.#known.note(key);
+      for (const { key } of rows) this.#bloomFilter.add(key);
       yield this.#decodeAll(rows);
       const last = rows.at(-1);
       if (last !== undefined) range = { ...range, from: Buffer.concat([last.key, Buffer.of(0)]) };
       isLast = rows.length < rowsPerPage;
     }
-    this.#known.isComplete = true;
+    this.#bloomFilter.isComplete = true;
   }
 
   async #flush(): Promise<void> {
     await Promise.resolve(); // rows of the same moment share the first batch
     try {
-      while (this.#fresh.size > 0) {
-        this.#leaving = this.#fresh;
-        this.#fresh = new Map();
-        const writes = [...this.#leaving].map(writeOf);
-        for (const { key } of writes) this.#known.note(key);
-        await this.#level.write(writes, { sync: false });
-        this.#leaving = new Map();
+      while (this.#pending.size > 0) {
+        this.#writing = this.#pending;
+        this.#pending = new Map();
+        const writes = [...this.#writing].map(encodeRow);
+        for (const { key } of writes) this.#bloomFilter.add(key);
+        await this.#db.write(writes, { sync: false });
+        this.#writing = new Map();
       }
     } catch {
       // kept by `failStop`: nothing is written any more, and what is leaving is still read from here
@@ -246,7 +246,7 @@ export class SegmentIndex {
   /** Of damaged files nothing is believed any more, so no small blob could be read until they are made anew, at the next start. */
   #failure(what: string, error: unknown): Error {
     const { failStop } = this.#options;
-    return findingOf(error, "reading") === "wrong-bytes"
+    return classifyDiskError(error, "reading") === "corrupt"
       ? failStop.fail("the index of the segments is damaged on disk; start this node again to have it made anew", error)
       : readFailure(what, error, "storage-unreadable");
   }
@@ -255,8 +255,8 @@ export class SegmentIndex {
     return rows.map((row) => this.#decode(row)).filter((row) => row?.blob !== undefined);
   }
 
-  #decode(row: Row): LastRecord | undefined {
-    const decoded = decodeLast(row);
+  #decode(row: Row): IndexEntry | undefined {
+    const decoded = decodeIndexEntry(row);
     if (decoded === undefined) {
       if (row.key.length === blobKeyBytes) this.#damaged.add(readId(Buffer.from(row.key), 1));
       this.#options.onDamage();
@@ -267,7 +267,7 @@ export class SegmentIndex {
 }
 
 /** The same as `index.last`, for work that must go on: a row that cannot be read counts as a damaged one. */
-export function lastOf(index: SegmentIndex, blobId: BlobId): LastRecord | "damaged" | undefined {
+export function entryOrDamaged(index: SegmentIndex, blobId: BlobId): IndexEntry | "damaged" | undefined {
   try {
     return index.last(blobId);
   } catch {
@@ -276,38 +276,38 @@ export function lastOf(index: SegmentIndex, blobId: BlobId): LastRecord | "damag
 }
 
 /** Records stand in the order in which they were written. */
-export function isBefore(one: LastRecord, other: LastRecord): boolean {
+export function isBefore(one: IndexEntry, other: IndexEntry): boolean {
   return one.segment === other.segment ? one.offset < other.offset : one.segment < other.segment;
 }
 
 interface Opened {
-  readonly store: LevelStore;
-  readonly halfMoved: SegmentNotes;
-  readonly unread: SegmentNotes;
+  readonly store: LevelDbStore;
+  readonly compacting: SegmentSet;
+  readonly unread: SegmentSet;
 }
 
-async function withNotes(store: LevelStore): Promise<Opened> {
-  return { store, halfMoved: await SegmentNotes.open(store, "m"), unread: await SegmentNotes.open(store, "u") };
+async function openSegmentSets(store: LevelDbStore): Promise<Opened> {
+  return { store, compacting: await SegmentSet.open(store, "m"), unread: await SegmentSet.open(store, "u") };
 }
 
 /**
  * The LevelDB and what it says of itself; a text says why it is of no use. It is only a cache: what cannot be read of it, for
  * whatever reason, is made anew.
  */
-async function openExisting(options: LevelOptions): Promise<(Opened & { readonly checkpoint: number }) | string> {
+async function openExisting(options: LevelDbOptions): Promise<(Opened & { readonly checkpoint: number }) | string> {
   const { path, disk, memory } = options;
-  let store: LevelStore | undefined;
+  let store: LevelDbStore | undefined;
   try {
     // What was not synced is cut to a prefix: whatever the index has, it has all that came before.
-    await disk.cutLevel(path);
-    store = new LevelStore(await disk.openLevel(path, memory), options);
+    await disk.repairLevelDb(path);
+    store = new LevelDbStore(await disk.openLevelDb(path, memory), options);
     const value = store.get(checkpointKey);
     const checkpoint = value === undefined ? undefined : decodeCheckpoint(value);
-    if (checkpoint !== undefined) return { ...(await withNotes(store)), checkpoint };
+    if (checkpoint !== undefined) return { ...(await openSegmentSets(store)), checkpoint };
     await store.close();
     return "it has no checkpoint";
   } catch (error) {
-    if (error instanceof LevelLockedError) throw error;
+    if (error instanceof LevelDbLockedError) throw error;
     await store?.close();
     return String(error);
   }
@@ -318,7 +318,7 @@ const blobsBefore = Buffer.from("c");
 const checkpointKey = Buffer.from("c");
 const blobKeyBytes = 1 + idBytes;
 const valueBytes = 68;
-const removalBytes = 20;
+const tombstoneBytes = 20;
 
 function blobsAfter(blobId: BlobId | undefined): KeyRange {
   return { from: blobId === undefined ? blobsFrom : Buffer.concat([keyOf(blobId), Buffer.of(0)]), before: blobsBefore };
@@ -331,10 +331,10 @@ function keyOf(blobId: BlobId): Buffer {
   return key;
 }
 
-function writeOf([blobId, row]: [BlobId, LastRecord | undefined]): Write {
+function encodeRow([blobId, row]: [BlobId, IndexEntry | undefined]): Write {
   const key = keyOf(blobId);
   if (row === undefined) return { key, value: undefined };
-  const value = Buffer.allocUnsafe(row.blob === undefined ? removalBytes : valueBytes);
+  const value = Buffer.allocUnsafe(row.blob === undefined ? tombstoneBytes : valueBytes);
   writeUInt64(value, row.segment, 0);
   writeUInt64(value, row.offset, 8);
   if (row.blob === undefined) {
@@ -350,15 +350,15 @@ function writeOf([blobId, row]: [BlobId, LastRecord | undefined]): Write {
 
 /** Where a blob lies, from a row as LevelDB has it; undefined when the blob was removed, or the checksum is wrong. */
 export function decodeRow(row: Row): SegmentRow | undefined {
-  const last = decodeLast(row);
+  const last = decodeIndexEntry(row);
   return last?.blob === undefined ? undefined : last;
 }
 
 /** Undefined when the checksum is wrong. */
-function decodeLast(row: Row): LastRecord | undefined {
+function decodeIndexEntry(row: Row): IndexEntry | undefined {
   const [key, value] = [row.key, row.value].map((bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   if (key?.length !== blobKeyBytes || value === undefined) return undefined;
-  if (value.length === removalBytes && value.readUInt32BE(16) === crc32(value.subarray(0, 16), crc32(key)))
+  if (value.length === tombstoneBytes && value.readUInt32BE(16) === crc32(value.subarray(0, 16), crc32(key)))
     return { segment: readUInt64(value, 0), offset: readUInt64(value, 8) };
   if (value.length !== valueBytes) return undefined;
   if (value.readUInt32BE(64) !== crc32(value.subarray(0, 64), crc32(key))) return undefined;

@@ -1,12 +1,12 @@
 import type { BlobId } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
-import { eventsIn, isSealed, SegmentContents } from "./segment-contents.ts";
+import { isSealed, SegmentFooter, scanSegment } from "./segment-contents.ts";
 import { isUnreadable, type SegmentFiles } from "./segment-files.ts";
-import { isBefore, lastOf, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
+import { entryOrDamaged, isBefore, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
 import type { SegmentEvent } from "./segment-replay.ts";
 
 /** More segments than are written before somebody misses a folder. */
-const unknownAtMost = 10_000;
+const segmentNumberGap = 10_000;
 
 export interface RecoveryOptions {
   readonly files: SegmentFiles;
@@ -35,39 +35,39 @@ export async function recoverSegments({ files, index, checkpoint, logger }: Reco
       );
   }
   // The last ones may have been taken away for a while: none may get their numbers, which an index made anew does not know.
-  const skipped = checkpoint === 0 && !files.mayBeElsewhere ? unknownAtMost : 0;
+  const skipped = checkpoint === 0 && !files.mayBeUnmounted ? segmentNumberGap : 0;
   const next = Math.max(checkpoint, numbers.at(-1) ?? 0) + skipped + 1;
   // Where none is there, their folder may be away: of the last one the index may still lack something.
   if (numbers.length > 0 || checkpoint === 0) await index.checkpoint(next);
   return next;
 }
 
-interface Replayed {
+interface ReplayResult {
   readonly isRead: boolean;
   readonly skipped: number;
   readonly error?: unknown;
 }
 
-async function replay(files: SegmentFiles, index: SegmentIndex, number: number): Promise<Replayed> {
+async function replay(files: SegmentFiles, index: SegmentIndex, number: number): Promise<ReplayResult> {
   let skipped = 0;
   let isRead = true;
   const read = async (offset: number, length: number) => {
-    const part = await files.readAround(number, offset, length);
+    const part = await files.readSkippingBadPages(number, offset, length);
     if (part?.hasGaps === true) isRead = false;
     return part;
   };
   try {
     // What a killed process wrote and did not sync is seen, and built upon, from now on.
     await files.sync(number);
-    const contents = new SegmentContents();
-    for await (const events of eventsIn(files, number, read)) {
+    const footer = new SegmentFooter();
+    for await (const events of scanSegment(files, number, read)) {
       skipped += events.filter(({ type }) => type === "skipped").length;
-      contents.noteRead(events);
+      footer.addEvents(events);
       index.put(changesOf(events, index));
-      await index.flushed();
+      await index.flush();
     }
     // What looks damaged may be read the next time.
-    if (isRead && skipped === 0 && !(await isSealed(files, number, read))) await files.seal(number, contents);
+    if (isRead && skipped === 0 && !(await isSealed(files, number, read))) await files.seal(number, footer);
     return { isRead, skipped };
   } catch (error) {
     if (!isUnreadable(error)) throw error;
@@ -82,7 +82,7 @@ function changesOf(events: readonly SegmentEvent[], index: SegmentIndex): Readon
     if (event.type === "skipped") continue;
     const { row } = event;
     const { blobId } = row.blob;
-    const last = lastOf(index, blobId);
+    const last = entryOrDamaged(index, blobId);
     const isRemoved = last !== undefined && last !== "damaged" && last.blob === undefined && !isBefore(last, row);
     if (!isRemoved) changes.set(blobId, row);
   }

@@ -1,5 +1,5 @@
 import type { SegmentBytes } from "./segment-files.ts";
-import { type FoundRecord, findRecord, firstRecordAt, recognizableBytes, spotOf } from "./segment-format.ts";
+import { type FoundRecord, findRecord, firstRecordAt, minRecordPrefixBytes, recordLocation } from "./segment-format.ts";
 import type { SegmentRow } from "./segment-index.ts";
 
 /** Bytes of one segment, from an offset on. */
@@ -22,10 +22,7 @@ const step = 32;
  *
  * Ends at once where the segment's own header is damaged, or the segment is gone.
  */
-export async function* replaySegment(
-  number: number,
-  read: ReadSegment,
-): AsyncGenerator<readonly SegmentEvent[], void, void> {
+export async function* replaySegment(number, read: ReadSegment): AsyncGenerator<readonly SegmentEvent[], void, void> {
   let needed = windowBytes;
   let isSkipping = false;
   for (let at = firstRecordAt; ; ) {
@@ -38,19 +35,19 @@ export async function* replaySegment(
     needed = windowBytes;
     let from = 0;
     while (from < bytes.length) {
-      if (!isLast && bytes.length - from < recognizableBytes) break;
+      if (!isLast && bytes.length - from < minRecordPrefixBytes) break;
       const zeros = zerosAt(bytes, from);
       if (zeros > 0) {
         from += zeros;
         isSkipping = false;
         continue;
       }
-      const found = findRecord(bytes.subarray(from), spotOf(salt, at + from));
+      const found = findRecord(bytes.subarray(from), recordLocation(salt, at + from));
       if (found?.type === "cut-off" && !isLast) {
         needed = Math.max(windowBytes, found.lengthBytes);
         break;
       }
-      const lengthBytes = take(found, number, at + from, events);
+      const lengthBytes = acceptRecord(found, number, at + from, events);
       if (lengthBytes === undefined && !isSkipping) events.push({ type: "skipped", offset: at + from });
       isSkipping = lengthBytes === undefined;
       from += lengthBytes ?? step;
@@ -62,7 +59,7 @@ export async function* replaySegment(
 }
 
 /** How long the record is; undefined when it is none that can be relied on. */
-function take(found: FoundRecord | undefined, segment: number, offset: number, events: SegmentEvent[]) {
+function acceptRecord(found: FoundRecord | undefined, segment: number, offset: number, events: SegmentEvent[]) {
   if (found === undefined || found.type === "cut-off") return undefined;
   if (found.type === "removals") return found.lengthBytes;
   if (!found.isIntact) return undefined;
@@ -73,8 +70,8 @@ function take(found: FoundRecord | undefined, segment: number, offset: number, e
 /** How many zeros, in whole steps, are there; few or many. */
 function zerosAt(bytes: Buffer, from: number): number {
   for (const length of [zeroPage.length, step]) {
-    const some = bytes.subarray(from, from + length);
-    if (some.equals(zeroPage.subarray(0, some.length))) return some.length;
+    const slice = bytes.subarray(from, from + length);
+    if (slice.equals(zeroPage.subarray(0, slice.length))) return slice.length;
   }
   return 0;
 }

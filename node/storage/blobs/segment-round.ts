@@ -1,18 +1,18 @@
 import type { BlobId, Staged } from "../../base/ids.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { StoredBlob } from "../types.ts";
 import {
+  type BlobHeader,
   type Checksums,
   checksumsOf,
   fileBytes,
-  type Header,
   headerBytes,
   writeHeader,
   writeRecord,
 } from "./format.ts";
-import type { SegmentContents } from "./segment-contents.ts";
-import { blobRecordBytes, spotOf } from "./segment-format.ts";
-import { type LastRecord, lastOf, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
+import type { SegmentFooter } from "./segment-contents.ts";
+import { blobRecordBytes, recordLocation } from "./segment-format.ts";
+import { entryOrDamaged, type IndexEntry, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
 
 /** The segment that records are appended to. */
 export interface OpenSegment {
@@ -22,7 +22,7 @@ export interface OpenSegment {
   /** For what is written over zeros. */
   readonly syncedFd: number;
   readonly salt: Uint8Array;
-  readonly contents: SegmentContents;
+  readonly footer: SegmentFooter;
   /** Behind its last record. */
   end: number;
   /** Up to here it has bytes: zeros behind the end. */
@@ -30,15 +30,15 @@ export interface OpenSegment {
 }
 
 /** Grows as rounds need it, and serves one after the other. */
-export class RoundBuffer {
+export class BatchBuffer {
   bytes: Buffer = Buffer.allocUnsafeSlow(64 << 10);
 
   /** Room for so many bytes; the first `used` are kept. */
-  reach(length: number, used: number): void {
+  ensureCapacity(length: number, used: number): void {
     if (length <= this.bytes.length) return;
-    const former = this.bytes;
-    this.bytes = Buffer.allocUnsafeSlow(Math.max(length, 2 * former.length));
-    former.copy(this.bytes, 0, 0, used);
+    const previous = this.bytes;
+    this.bytes = Buffer.allocUnsafeSlow(Math.max(length, 2 * previous.length));
+    previous.copy(this.bytes, 0, 0, used);
   }
 
   /** Lets go of what an unusual round has needed. */
@@ -51,20 +51,20 @@ export class RoundBuffer {
  * The records of one round, one behind the other in memory, and what changes in the index. What comes later in the round sees
  * what came before; nothing else does until it is synced.
  */
-export class Round {
+export class AppendBatch {
   /** What was before, and what will be. */
-  readonly changes = new Map<BlobId, { readonly from: SegmentRow | undefined; readonly to: LastRecord | undefined }>();
+  readonly changes = new Map<BlobId, { readonly from: SegmentRow | undefined; readonly to: IndexEntry | undefined }>();
   readonly #index: SegmentIndex;
-  readonly #buffer: RoundBuffer;
+  readonly #buffer: BatchBuffer;
   /** What the index said before the round. */
-  readonly #before = new Map<BlobId, LastRecord | "damaged" | undefined>();
+  readonly #before = new Map<BlobId, IndexEntry | "damaged" | undefined>();
   readonly #segment: () => OpenSegment;
   readonly #current: number;
   #length = 0;
   #hasRemovals = false;
 
   /** `segment` is asked for when there is something to lay into it; its number is, or will be, `current`. */
-  constructor(index: SegmentIndex, buffer: RoundBuffer, current: number, segment: () => OpenSegment) {
+  constructor(index: SegmentIndex, buffer: BatchBuffer, current: number, segment: () => OpenSegment) {
     this.#index = index;
     this.#buffer = buffer;
     this.#current = current;
@@ -83,32 +83,33 @@ export class Round {
 
   /** Where the blob lies; undefined when it lies in no segment; `damaged` when the index cannot tell. */
   rowOf(blobId: BlobId): SegmentRow | "damaged" | undefined {
-    const last = this.#lastOf(blobId);
+    const last = this.#entryOf(blobId);
     return last === "damaged" || last?.blob !== undefined ? last : undefined;
   }
 
   /** Lays a blob there, in the place of one of the same id. */
-  store(facts: BlobFacts, bytes: Uint8Array, staged: Staged, checksums: Checksums): StoredBlob {
-    const { blobId, sizeBytes, sha256 } = facts;
+  store(info: BlobInfo, bytes: Uint8Array, staged: Staged, checksums: Checksums): StoredBlob {
+    const { blobId, sizeBytes, sha256 } = info;
     const blob: StoredBlob = { blobId, sizeBytes, sha256, staged };
-    this.#layBlob(blob, (into, spot) => writeRecord(into, blob, bytes, spot, checksums));
+    this.#appendBlob(blob, (into, location) => writeRecord(into, blob, bytes, location, checksums));
     return blob;
   }
 
   /** Lays the record of a blob there as it is, damage in its bytes included, if `row` is still where it lies. */
-  carry(row: SegmentRow, record: Buffer, header: Header): void {
+  copyRecord(row: SegmentRow, record: Buffer, header: BlobHeader): void {
     const { blobId } = row.blob;
-    if (!isSame(this.rowOf(blobId), row)) return;
-    this.#layBlob(row.blob, (into, spot) => {
+    if (!isSameLocation(this.rowOf(blobId), row)) return;
+    this.#appendBlob(row.blob, (into, location) => {
       record.copy(into, headerBytes, headerBytes, fileBytes(row.blob.sizeBytes));
-      writeHeader(into, header, spot);
+      writeHeader(into, header, location);
     });
   }
 
   /** Writes the whole record of a blob anew from its bytes, if `row` is still where it lies. */
-  renew(row: SegmentRow, bytes: Uint8Array): void {
+  rebuildRecord(row: SegmentRow, bytes: Uint8Array): void {
     const { blob } = row;
-    if (isSame(this.rowOf(blob.blobId), row)) this.store(blob, bytes, blob.staged, checksumsOf(blob.blobId, bytes));
+    if (isSameLocation(this.rowOf(blob.blobId), row))
+      this.store(blob, bytes, blob.staged, checksumsOf(blob.blobId, bytes));
   }
 
   /** A blob goes: its last record, and all before, count no longer. Of one that the index cannot tell, those in sealed segments. */
@@ -121,20 +122,21 @@ export class Round {
 
   /** The row goes without a record that says so: what it points to is no blob any more. */
   drop(row: SegmentRow): void {
-    if (isSame(this.rowOf(row.blob.blobId), row)) this.#change(row.blob.blobId, undefined);
+    if (isSameLocation(this.rowOf(row.blob.blobId), row)) this.#change(row.blob.blobId, undefined);
   }
 
   /** That a blob was removed need not be known any more: its record is gone too. */
-  forgetRemoval(blobId: BlobId): void {
-    const last = this.#lastOf(blobId);
+  dropTombstone(blobId: BlobId): void {
+    const last = this.#entryOf(blobId);
     if (last !== undefined && last !== "damaged" && last.blob === undefined) this.#change(blobId, undefined);
   }
 
-  /** A record counts again, unless something else is known of the blob since the index was asked; it said `was`. */
-  adopt(record: SegmentRow, was: LastRecord | "damaged" | undefined): void {
+  /** A record counts again, unless something else is known of the blob since the index was asked; it said `previous`. */
+  reindex(record: SegmentRow, previous: IndexEntry | "damaged" | undefined): void {
     const { blobId } = record.blob;
-    const now = this.#lastOf(blobId);
-    const isUnchanged = now === was || (was !== undefined && was !== "damaged" && isSame(now, was));
+    const now = this.#entryOf(blobId);
+    const isUnchanged =
+      now === previous || (previous !== undefined && previous !== "damaged" && isSameLocation(now, previous));
     if (isUnchanged) this.#change(blobId, record);
   }
 
@@ -143,36 +145,36 @@ export class Round {
     return this.#buffer.bytes.subarray(0, this.#length);
   }
 
-  #layBlob(blob: StoredBlob, write: (into: Buffer, spot: ReturnType<typeof spotOf>) => void): void {
+  #appendBlob(blob: StoredBlob, write: (into: Buffer, location: ReturnType<typeof recordLocation>) => void): void {
     const { number, salt, end } = this.#segment();
     const from = this.#length;
     const offset = end + from;
     const length = blobRecordBytes(blob.sizeBytes);
-    this.#buffer.reach(from + length, from);
+    this.#buffer.ensureCapacity(from + length, from);
     const into = this.#buffer.bytes.subarray(from, from + length);
     into.fill(0, fileBytes(blob.sizeBytes));
-    write(into, spotOf(salt, offset));
+    write(into, recordLocation(salt, offset));
     this.#length += length;
     this.#change(blob.blobId, { blob, segment: number, offset });
   }
 
-  #change(blobId: BlobId, to: LastRecord | undefined): void {
-    const former = this.changes.get(blobId);
-    const indexed = former === undefined ? this.#indexed(blobId) : former.from;
+  #change(blobId: BlobId, to: IndexEntry | undefined): void {
+    const previous = this.changes.get(blobId);
+    const indexed = previous === undefined ? this.#indexed(blobId) : previous.from;
     this.changes.set(blobId, { from: indexed === "damaged" || indexed?.blob === undefined ? undefined : indexed, to });
   }
 
-  #lastOf(blobId: BlobId): LastRecord | "damaged" | undefined {
+  #entryOf(blobId: BlobId): IndexEntry | "damaged" | undefined {
     const changed = this.changes.get(blobId);
     return changed === undefined ? this.#indexed(blobId) : changed.to;
   }
 
-  #indexed(blobId: BlobId): LastRecord | "damaged" | undefined {
-    if (!this.#before.has(blobId)) this.#before.set(blobId, lastOf(this.#index, blobId));
+  #indexed(blobId: BlobId): IndexEntry | "damaged" | undefined {
+    if (!this.#before.has(blobId)) this.#before.set(blobId, entryOrDamaged(this.#index, blobId));
     return this.#before.get(blobId);
   }
 }
 
-function isSame(found: LastRecord | "damaged" | undefined, row: LastRecord): boolean {
+function isSameLocation(found: IndexEntry | "damaged" | undefined, row: IndexEntry): boolean {
   return found !== "damaged" && found?.segment === row.segment && found.offset === row.offset;
 }

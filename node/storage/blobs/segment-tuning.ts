@@ -5,32 +5,32 @@ export interface SegmentTuning {
   /** Behind so many bytes the next segment is begun. */
   readonly segmentBytes: number;
   /** So many zeros are written ahead at a time: a write that does not lengthen its file is synced without its metadata. */
-  readonly aheadBytes: number;
+  readonly preallocateBytes: number;
   /** What one round takes at most, unless a single call brings more. */
-  readonly roundBytes: number;
-  readonly roundBlobs: number;
+  readonly batchBytes: number;
+  readonly batchBlobs: number;
   /** What is still needed of a segment is moved out of it so many bytes at a time. */
-  readonly rewriteBytes: number;
+  readonly compactionBatchBytes: number;
   /** Nothing is moved where that would leave less room on the disk. */
-  readonly rewriteRoomBytes: number;
+  readonly compactionReserveBytes: number;
 }
 
-const largestSegmentBytes = 64 << 20;
-const smallestSegmentBytes = 8 << 20;
+const maxSegmentBytes = 64 << 20;
+const minSegmentBytes = 8 << 20;
 
 /**
  * Segments of at most a quarter of what is kept free: a disk that took all it may still has room for what is left of one of
  * them, and so can give back the others' room.
  */
 export function segmentTuningFor(minFreeBytes: number): SegmentTuning {
-  const segmentBytes = Math.min(Math.max(Math.floor(minFreeBytes / 4), smallestSegmentBytes), largestSegmentBytes);
+  const segmentBytes = Math.min(Math.max(Math.floor(minFreeBytes / 4), minSegmentBytes), maxSegmentBytes);
   return {
     limitBytes: 256 << 10,
     segmentBytes,
-    aheadBytes: segmentBytes >> 4,
-    roundBytes: 8 << 20,
-    roundBlobs: 512,
-    rewriteBytes: 1 << 20,
-    rewriteRoomBytes: segmentBytes >> 2,
+    preallocateBytes: segmentBytes >> 4,
+    batchBytes: 8 << 20,
+    batchBlobs: 512,
+    compactionBatchBytes: 1 << 20,
+    compactionReserveBytes: segmentBytes >> 2,
   };
 }

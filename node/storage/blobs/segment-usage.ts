@@ -8,13 +8,13 @@ export class SegmentUsage {
   readonly #live = new Map<number, { count: number; bytes: number; recordBytes: number }>();
 
   /** A blob got a place, another one, or none any more. */
-  moved(from: SegmentRow | undefined, to: SegmentRow | undefined): void {
+  recordMove(from: SegmentRow | undefined, to: SegmentRow | undefined): void {
     if (from !== undefined) this.#add(from, -1);
     if (to !== undefined) this.#add(to, 1);
   }
 
   /** Every row has been reported as moved to where it is. */
-  counted(): void {
+  markCounted(): void {
     this.#isCounted = true;
   }
 

@@ -1,44 +1,44 @@
 import { hash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
-import type { Gathering } from "../../base/gathering.ts";
+import type { Coalescer } from "../../base/gathering.ts";
 import { type BlobId, type Staged, staged } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
-import { inPieces, type Pace } from "../../base/spare-time.ts";
+import { type Throttle, throttlePages } from "../../base/spare-time.ts";
 import type { StorageDisk } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { Layout } from "../layout.ts";
-import type { Collected, SmallBlob, StoredBlob, StoreResult } from "../types.ts";
+import type { CollectResult, SmallBlob, StoredBlob, StoreResult } from "../types.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
-import { type BlobContent, isFailedRead, wholeContent } from "./blob-reader.ts";
+import { type BlobContent, inMemoryContent, isFailedRead } from "./blob-reader.ts";
 import { type Checksums, checksumsOf, fileBytes, headerBytes } from "./format.ts";
 import { SegmentAppender } from "./segment-appender.ts";
 import { type SegmentBytes, SegmentFiles } from "./segment-files.ts";
-import { blobRecordBytes, spotOf } from "./segment-format.ts";
+import { blobRecordBytes, recordLocation } from "./segment-format.ts";
 import { SegmentIndex, type SegmentRow } from "./segment-index.ts";
 import { recoverSegments } from "./segment-recovery.ts";
-import { SegmentRewriter } from "./segment-rewriter.ts";
-import type { Round } from "./segment-round.ts";
+import { SegmentCompactor } from "./segment-rewriter.ts";
+import type { AppendBatch } from "./segment-round.ts";
 import type { SegmentTuning } from "./segment-tuning.ts";
 import { SegmentUsage } from "./segment-usage.ts";
 
-export interface SegmentsOptions {
+export interface SegmentStoreOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly logger: Logger;
   readonly metrics: BlobMetrics;
   readonly tuning: SegmentTuning;
-  readonly gathering: Gathering | undefined;
+  readonly coalescer: Coalescer | undefined;
   readonly newSalt: () => Uint8Array;
   readonly nextStaged: () => Staged;
   /** When there is time for what nobody waits for. */
-  readonly pace: Pace;
+  readonly throttle: Throttle;
 }
 
 /** What became of blobs that were to go: those that lie in no segment are told. */
-export interface CollectedInSegments extends Collected {
-  readonly elsewhere: readonly BlobId[];
+export interface SegmentCollectResult extends CollectResult {
+  readonly notInSegments: readonly BlobId[];
 }
 
 /** Told of a read that failed. */
@@ -46,8 +46,8 @@ type OnFailure = (error: DepositoError) => void;
 
 /** Fewer than the rows of a catalog that are read at once to be held against them. */
 const idsPerPage = 250;
-const everything = staged(Number.MAX_SAFE_INTEGER);
-const wrongBytes = { failed: "digest-mismatch" } as const;
+const anyStaged = staged(Number.MAX_SAFE_INTEGER);
+const digestMismatch = { failed: "digest-mismatch" } as const;
 
 /**
  * Every small blob, in append-only files that many share (the tree is drawn in `layout.ts`, the file in `segment-format.ts`).
@@ -61,30 +61,30 @@ const wrongBytes = { failed: "digest-mismatch" } as const;
  *
  * A segment that is not there, or cannot be read, may be there again tomorrow: its rows stay.
  */
-export class Segments {
-  readonly #options: SegmentsOptions;
+export class SegmentStore {
+  readonly #options: SegmentStoreOptions;
   readonly #files: SegmentFiles;
   readonly #index: SegmentIndex;
   readonly #usage = new SegmentUsage();
   readonly #appender: SegmentAppender;
-  readonly #rewriter: SegmentRewriter;
+  readonly #compactor: SegmentCompactor;
   /** As the index was when the store was opened, until all of it is counted. */
-  #opened: ReturnType<SegmentIndex["snapshot"]> | undefined;
+  #initialSnapshot: ReturnType<SegmentIndex["snapshot"]> | undefined;
   #countedThrough: BlobId | undefined;
 
-  private constructor(options: SegmentsOptions, files: SegmentFiles, index: SegmentIndex, nextSegment: number) {
+  private constructor(options: SegmentStoreOptions, files: SegmentFiles, index: SegmentIndex, nextSegment: number) {
     this.#options = options;
     this.#files = files;
     this.#index = index;
-    const onFreed = (segments: Iterable<number>) => this.#rewriter.look(segments);
+    const onFreed = (segments: Iterable<number>) => this.#compactor.schedule(segments);
     const parts = { ...options, files, index, usage: this.#usage };
     this.#appender = new SegmentAppender({ ...parts, nextSegment, onFreed });
-    this.#rewriter = new SegmentRewriter({ ...parts, appender: this.#appender, folder: options.layout.segments });
-    this.#opened = index.snapshot();
+    this.#compactor = new SegmentCompactor({ ...parts, appender: this.#appender, folder: options.layout.segments });
+    this.#initialSnapshot = index.snapshot();
   }
 
   /** Makes what is missing of the tree, and brings the index up to what the segments say. */
-  static async open(options: SegmentsOptions): Promise<Segments> {
+  static async open(options: SegmentStoreOptions): Promise<SegmentStore> {
     const { layout, disk, failStop, logger, metrics } = options;
     const files = await failStop.guard("opening the segments", () =>
       SegmentFiles.open({ path: layout.segments, disk, failStop }),
@@ -92,7 +92,7 @@ export class Segments {
     const onDamage = () => metrics.damaged.inc();
     const { index, checkpoint } = await SegmentIndex.open({ layout, disk, failStop, logger, onDamage });
     const nextSegment = await recoverSegments({ files, index, checkpoint, logger });
-    return new Segments(options, files, index, nextSegment);
+    return new SegmentStore(options, files, index, nextSegment);
   }
 
   /**
@@ -101,22 +101,22 @@ export class Segments {
    */
   async store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     const { nextStaged } = this.#options;
-    const checksums = blobs.map(checksumsIfRight);
+    const checksums = blobs.map(verifiedChecksums);
     let [at, count, recordBytes] = [0, 0, 0];
-    for (const { facts } of blobs) {
+    for (const { info } of blobs) {
       if (checksums[at++] === undefined) continue;
       count += 1;
-      recordBytes += blobRecordBytes(facts.sizeBytes);
+      recordBytes += blobRecordBytes(info.sizeBytes);
     }
-    if (count === 0) return blobs.map(() => wrongBytes);
+    if (count === 0) return blobs.map(() => digestMismatch);
     let results: readonly StoreResult[] = [];
-    const lay = (round: Round) => {
-      results = blobs.map(({ facts, bytes }, at) => {
-        const own = checksums[at];
-        return own === undefined ? wrongBytes : round.store(facts, bytes, nextStaged(), own);
+    const apply = (batch: AppendBatch) => {
+      results = blobs.map(({ info, bytes }, at) => {
+        const blobChecksums = checksums[at];
+        return blobChecksums === undefined ? digestMismatch : batch.store(info, bytes, nextStaged(), blobChecksums);
       });
     };
-    await this.#appender.take({ blobs: count, bytes: recordBytes, lay });
+    await this.#appender.submit({ blobs: count, bytes: recordBytes, apply });
     return results;
   }
 
@@ -135,14 +135,14 @@ export class Segments {
   }
 
   /** The plain bytes of a blob, compared with nothing; undefined when it lies in no segment. @throws as `open` */
-  async unchecked(blobId: BlobId): Promise<Buffer | undefined> {
+  async readUnverified(blobId: BlobId): Promise<Buffer | undefined> {
     const found = await this.#lookUp(blobId);
     return found?.read.bytes.subarray(headerBytes, headerBytes + found.row.blob.sizeBytes);
   }
 
   /** Whether the index has blobs, and their folder may not be the one that is there. */
-  async areAway(): Promise<boolean> {
-    if (!this.#files.mayBeElsewhere) return false;
+  async isFolderMissing(): Promise<boolean> {
+    if (!this.#files.mayBeUnmounted) return false;
     for (let after: BlobId | undefined; ; ) {
       const { rows, next } = await this.#index.page(after, idsPerPage);
       if (rows.length > 0 || next === undefined) return rows.length > 0;
@@ -151,7 +151,7 @@ export class Segments {
   }
 
   /** Whether a blob may lie here of which nothing is known: a segment could not be read to its end. */
-  get mayHoldMore(): boolean {
+  get hasUnknownBlobs(): boolean {
     return this.#index.unread.all.size > 0;
   }
 
@@ -171,13 +171,13 @@ export class Segments {
    * release finds no older word that it was removed. Whoever is to rely on it asks for this first. False when it lies in no segment.
    * @throws {DepositoError} `blob-damaged`, `storage-unreadable`, `not-enough-space`
    */
-  async settled(blobId: BlobId): Promise<boolean> {
+  async ensureDurable(blobId: BlobId): Promise<boolean> {
     const row = this.#index.get(blobId);
     const read = row && (await this.#read(row));
     if (row === undefined || read === undefined) return false;
     const { header } = contentOf(row, read, () => undefined);
-    const lay = (round: Round) => round.carry(row, read.bytes, header);
-    await this.#appender.take({ blobs: 1, bytes: blobRecordBytes(row.blob.sizeBytes), lay });
+    const apply = (batch: AppendBatch) => batch.copyRecord(row, read.bytes, header);
+    await this.#appender.submit({ blobs: 1, bytes: blobRecordBytes(row.blob.sizeBytes), apply });
     return true;
   }
 
@@ -192,17 +192,17 @@ export class Segments {
 
   /** Removes blobs; durable when it resolves. Those that lie in no segment are told. */
   async remove(blobIds: readonly BlobId[]): Promise<readonly BlobId[]> {
-    return (await this.collect(blobIds, everything)).elsewhere;
+    return (await this.collect(blobIds, anyStaged)).notInSegments;
   }
 
-  /** Removes those staged at `upTo` or before; durable when it resolves. */
-  async collect(blobIds: readonly BlobId[], upTo: Staged): Promise<CollectedInSegments> {
-    let collected: CollectedInSegments = { files: 0, bytes: 0, lowestLeft: undefined, elsewhere: [] };
-    await this.#appender.take({
+  /** Removes those staged at `maxStaged` or before; durable when it resolves. */
+  async collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<SegmentCollectResult> {
+    let collected: SegmentCollectResult = { files: 0, bytes: 0, lowestRemaining: undefined, notInSegments: [] };
+    await this.#appender.submit({
       blobs: 0,
       bytes: 0,
-      lay: (round) => {
-        collected = collectIn(round, blobIds, upTo);
+      apply: (batch) => {
+        collected = collectInBatch(batch, blobIds, maxStaged);
       },
     });
     return collected;
@@ -210,10 +210,10 @@ export class Segments {
 
   /** Ids after `after` in their order, some hundreds at a time. */
   async *blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
-    const returned = await this.#files.lookAgain();
+    const returned = await this.#files.rescan();
     // The index may not know of what is in them.
-    if (returned.length > 0) this.#rewriter.look(returned);
-    this.#rewriter.again();
+    if (returned.length > 0) this.#compactor.schedule(returned);
+    this.#compactor.retryDeferred();
     yield* this.#idsWhere(after, (segment) => this.#files.has(segment));
   }
 
@@ -221,31 +221,31 @@ export class Segments {
    * Of blobs whose segment is not there. It was taken away or removed, and damage in the index has cost the rows that said
    * that its blobs were: only the catalog can tell whether they are still needed.
    */
-  async *awayIds(): AsyncGenerator<readonly BlobId[], void, void> {
-    const isAway = (segment: number) => !this.#files.has(segment);
-    if (this.#usage.segments.some(isAway)) yield* this.#idsWhere(undefined, isAway);
+  async *missingIds(): AsyncGenerator<readonly BlobId[], void, void> {
+    const isMissing = (segment: number) => !this.#files.has(segment);
+    if (this.#usage.segments.some(isMissing)) yield* this.#idsWhere(undefined, isMissing);
   }
 
   /**
    * Counts what there was on opening; `usage` is exact from then on. Called again, it goes on where the disk did not show the index.
    * @throws the signal's reason; {DepositoError} `storage-unreadable`
    */
-  async count(pace: Pace, signal: AbortSignal): Promise<void> {
-    const opened = this.#opened;
-    if (opened === undefined) return;
-    for await (const rows of inPieces(pace, signal, opened.rows(this.#countedThrough))) {
-      for (const row of rows) this.#usage.moved(undefined, row);
+  async count(throttle: Throttle, signal: AbortSignal): Promise<void> {
+    const snapshot = this.#initialSnapshot;
+    if (snapshot === undefined) return;
+    for await (const rows of throttlePages(throttle, signal, snapshot.rows(this.#countedThrough))) {
+      for (const row of rows) this.#usage.recordMove(undefined, row);
       this.#countedThrough = rows.at(-1)?.blob.blobId ?? this.#countedThrough;
     }
-    this.#opened = undefined;
-    await opened.close();
-    this.#usage.counted();
-    this.#rewriter.look(this.#files.numbers);
+    this.#initialSnapshot = undefined;
+    await snapshot.close();
+    this.#usage.markCounted();
+    this.#compactor.schedule(this.#files.numbers);
   }
 
   /** Until so much of the disk is free, segments go of which most is needed. */
-  makeRoom(freeBytes: number): void {
-    this.#rewriter.makeRoom(freeBytes);
+  reclaimSpace(freeBytes: number): void {
+    this.#compactor.reclaimSpace(freeBytes);
   }
 
   usage(): { readonly files: number; readonly bytes: number } {
@@ -254,18 +254,18 @@ export class Segments {
 
   /** Resolves when every change begun is done. Nothing may be begun afterwards. */
   async close(): Promise<void> {
-    await this.#rewriter.stop();
+    await this.#compactor.stop();
     await this.#appender.close();
-    await this.#opened?.close();
+    await this.#initialSnapshot?.close();
     await this.#index.close();
     this.#files.close();
   }
 
-  async *#idsWhere(after: BlobId | undefined, isMeant: (segment: number) => boolean) {
+  async *#idsWhere(after: BlobId | undefined, matches: (segment: number) => boolean) {
     let from = after;
     do {
       const { rows, next } = await this.#index.page(from, idsPerPage);
-      yield rows.filter(({ segment }) => isMeant(segment)).map(({ blob }) => blob.blobId);
+      yield rows.filter(({ segment }) => matches(segment)).map(({ blob }) => blob.blobId);
       from = next;
     } while (from !== undefined);
   }
@@ -295,47 +295,47 @@ export class Segments {
  * The checksums of the bytes, if they are those of the blob. A wrong checksum may be the mistake of who made it, so only the hash proves
  * the bytes wrong.
  */
-function checksumsIfRight({ facts, bytes, checksum }: SmallBlob): Checksums | undefined {
-  if (bytes.length !== facts.sizeBytes) return undefined;
-  const checksums = checksumsOf(facts.blobId, bytes);
-  return checksums.tableCrc === checksum || hash("sha256", bytes) === facts.sha256 ? checksums : undefined;
+function verifiedChecksums({ info, bytes, checksum }: SmallBlob): Checksums | undefined {
+  if (bytes.length !== info.sizeBytes) return undefined;
+  const checksums = checksumsOf(info.blobId, bytes);
+  return checksums.tableCrc === checksum || hash("sha256", bytes) === info.sha256 ? checksums : undefined;
 }
 
 /** @throws {DepositoError} `blob-damaged` */
 function contentOf({ blob, segment, offset }: SegmentRow, { bytes, salt }: SegmentBytes, onFailure: OnFailure) {
   const { blobId } = blob;
-  const damaged = (why: string) => new DepositoError("blob-damaged", `blob ${blobId}: ${why}`);
+  const damaged = (reason: string) => new DepositoError("blob-damaged", `blob ${blobId}: ${reason}`);
   if (salt === undefined) throw damaged(`the header of segment ${segment} is damaged`);
-  const content = wholeContent({ blobId, onFailure }, bytes, { spot: spotOf(salt, offset) });
+  const content = inMemoryContent({ blobId, onFailure }, bytes, { location: recordLocation(salt, offset) });
   const { sizeBytes, sha256, staged: number } = content.header.blob;
   if (sizeBytes !== blob.sizeBytes || sha256 !== blob.sha256 || number !== blob.staged)
     throw damaged("the index says other things of it than its header");
   return content;
 }
 
-function collectIn(round: Round, blobIds: readonly BlobId[], upTo: Staged): CollectedInSegments {
-  const elsewhere: BlobId[] = [];
+function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStaged: Staged): SegmentCollectResult {
+  const notInSegments: BlobId[] = [];
   let files = 0;
   let bytes = 0;
-  let lowestLeft: Staged | undefined;
+  let lowestRemaining: Staged | undefined;
   for (const blobId of blobIds) {
-    const row = round.rowOf(blobId);
-    if (row === undefined) elsewhere.push(blobId);
+    const row = batch.rowOf(blobId);
+    if (row === undefined) notInSegments.push(blobId);
     else if (row === "damaged") {
       // When it was staged is not known: only a removal whatever it is does so.
-      if (upTo === everything) round.remove(blobId);
-    } else if (row.blob.staged > upTo) lowestLeft = lower(lowestLeft, row.blob.staged);
+      if (maxStaged === anyStaged) batch.remove(blobId);
+    } else if (row.blob.staged > maxStaged) lowestRemaining = minStaged(lowestRemaining, row.blob.staged);
     else {
-      round.remove(blobId);
+      batch.remove(blobId);
       files += 1;
       bytes += row.blob.sizeBytes;
     }
   }
-  return { files, bytes, lowestLeft, elsewhere };
+  return { files, bytes, lowestRemaining, notInSegments };
 }
 
 /** The lower of two numbers that may not be there. */
-export function lower(one: Staged | undefined, other: Staged | undefined): Staged | undefined {
+export function minStaged(one: Staged | undefined, other: Staged | undefined): Staged | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   return one < other ? one : other;
 }

@@ -5,13 +5,13 @@ import { invariant } from "../../base/invariant.ts";
 import type { StorageDisk } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
-import type { Collected } from "../types.ts";
+import type { CollectResult } from "../types.ts";
 import type { BlobMetrics } from "./blob-metrics.ts";
 import { readHeader } from "./blob-reader.ts";
-import { plainBytes } from "./format.ts";
+import { payloadBytes } from "./format.ts";
 import { LinkFolders, ownerOfFolder } from "./link-folders.ts";
 import { inParallel } from "./parallel.ts";
-import { guardStage } from "./stage-errors.ts";
+import { guardStaging } from "./stage-errors.ts";
 
 /** A stage whose bytes are synced, ready to become visible. */
 export interface SealedStage {
@@ -20,7 +20,7 @@ export interface SealedStage {
   readonly sizeBytes: number;
 }
 
-export interface ShelfOptions {
+export interface ShardOptions {
   readonly path: string;
   /** The open directory that this one lies in. */
   readonly parent: number;
@@ -31,7 +31,7 @@ export interface ShelfOptions {
   readonly smallBytes: number;
 }
 
-interface Turn {
+interface QueuedChange {
   /** Whether it changed names, which must be synced then. */
   readonly work: () => Promise<boolean>;
   readonly resolve: () => void;
@@ -39,7 +39,7 @@ interface Turn {
 }
 
 /** Of so many blobs with a damaged header one shelf remembers when it met them; of more, with the next garbage collection. */
-const maxHeadless = 1024;
+const maxDamagedHeaders = 1024;
 
 /**
  * One directory of visible blobs: the only place where names appear and disappear in it.
@@ -51,23 +51,23 @@ const maxHeadless = 1024;
  * Changes that arrive during a round wait for the next and share its sync. The names that were there are counted beside the
  * rounds: a change of one that was not counted yet counts it in its stead, so that the sum is exact.
  */
-export class Shelf {
+export class Shard {
   /** The folders of the linked blobs here. */
   readonly links: LinkFolders;
-  readonly #options: ShelfOptions;
+  readonly #options: ShardOptions;
   /**
    * Undefined: no such directory yet. Held open for the life of the store: an error of the background writeback is
    * reported only to descriptors that were open when it happened, and a sync must never fail for want of a descriptor.
    */
   #directory: number | undefined;
   #preparing: Promise<void> | undefined;
-  #waiting: Turn[] = [];
+  #waiting: QueuedChange[] = [];
   /** Blobs that the change in progress has removed or replaced, and that may have a folder. */
   readonly #unlinked: BlobId[] = [];
   #running = false;
-  #rounds: Promise<void> = Promise.resolve();
+  #batches: Promise<void> = Promise.resolve();
   /** Blobs whose header does not tell any more when they were staged, and a number that they were not staged after. */
-  readonly #headless = new Map<BlobId, Staged>();
+  readonly #damagedHeaders = new Map<BlobId, Staged>();
   /** Where there was no directory, there is nothing to count. */
   #counted = true;
   /** Blobs that were there when the count began, and still are to be counted. */
@@ -78,9 +78,9 @@ export class Shelf {
   #bytes = 0;
   #smallFiles = 0;
 
-  constructor(options: ShelfOptions) {
+  constructor(options: ShardOptions) {
     this.#options = options;
-    this.links = new LinkFolders({ ...options, settled: () => this.settled() });
+    this.links = new LinkFolders({ ...options, waitDurable: () => this.waitDurable() });
   }
 
   /** Opens and syncs the directory that an earlier run has made. */
@@ -98,7 +98,7 @@ export class Shelf {
    */
   async prepare(): Promise<void> {
     if (this.#directory !== undefined) return;
-    this.#preparing ??= this.#make().finally(() => {
+    this.#preparing ??= this.#createDirectory().finally(() => {
       this.#preparing = undefined;
     });
     await this.#preparing;
@@ -110,16 +110,16 @@ export class Shelf {
 
   /** Makes sealed stages visible, replacing blobs of the same id; resolves once that is durable. */
   async publish(stages: readonly SealedStage[]): Promise<void> {
-    const { disk, failStop, metrics, path: shelfPath } = this.#options;
-    invariant(this.#directory !== undefined, () => `${shelfPath} was not prepared`);
+    const { disk, failStop, metrics, path: shardPath } = this.#options;
+    invariant(this.#directory !== undefined, () => `${shardPath} was not prepared`);
     await this.#changeNames(async () => {
       for (const stage of stages) {
         const path = this.pathOf(stage.blobId);
         const replaced = await this.#sizeBeforeChange(stage.blobId);
-        const isCounted = this.#takeFromCount(stage.blobId);
+        const isCounted = this.#excludeFromCount(stage.blobId);
         await failStop.guard("renaming a stage", () => disk.rename(stage.stagePath, path));
-        this.#headless.delete(stage.blobId);
-        this.#account(isCounted ? replaced : undefined, stage.sizeBytes);
+        this.#damagedHeaders.delete(stage.blobId);
+        this.#updateUsage(isCounted ? replaced : undefined, stage.sizeBytes);
         metrics.commits.inc();
       }
       return true;
@@ -128,12 +128,12 @@ export class Shelf {
 
   /** Makes the name of a new folder durable. */
   syncNames(): Promise<void> {
-    return this.#inRound(async () => true);
+    return this.#enqueue(async () => true);
   }
 
   /** Resolves once every name that can be seen now is durable. */
-  settled(): Promise<void> {
-    return this.#inRound(async () => false);
+  waitDurable(): Promise<void> {
+    return this.#enqueue(async () => false);
   }
 
   /** Removes blobs; resolves once that is durable, also for those that another call removed a moment ago. */
@@ -145,16 +145,18 @@ export class Shelf {
     });
   }
 
-  /** Removes those staged at `upTo` or before; `lastStaged` is the highest number given up to now. */
-  async collect(blobIds: readonly BlobId[], upTo: Staged, lastStaged: () => Staged): Promise<Collected> {
-    const collected = { files: 0, bytes: 0, lowestLeft: undefined as Staged | undefined };
+  /** Removes those staged at `maxStaged` or before; `lastStaged` is the highest number given up to now. */
+  async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
+    const collected = { files: 0, bytes: 0, lowestRemaining: undefined as Staged | undefined };
     await this.#changeNames(async () => {
       for (const blobId of blobIds) {
         const found = await this.#stagedAt(blobId, lastStaged);
         if (found === undefined) continue;
-        if (found > upTo) {
-          collected.lowestLeft =
-            collected.lowestLeft === undefined || found < collected.lowestLeft ? found : collected.lowestLeft;
+        if (found > maxStaged) {
+          collected.lowestRemaining =
+            collected.lowestRemaining === undefined || found < collected.lowestRemaining
+              ? found
+              : collected.lowestRemaining;
           continue;
         }
         collected.files += 1;
@@ -166,14 +168,14 @@ export class Shelf {
   }
 
   /**
-   * Counts what lies here, until it is `stopped`; `usage` is exact from then on, but for what the disk did not show: that is left for
+   * Counts what lies here, until it is `isStopped`; `usage` is exact from then on, but for what the disk did not show: that is left for
    * another call. @throws {DepositoError} `storage-unreadable`
    */
-  async count(stopped: () => boolean): Promise<void> {
-    if (!this.mayHoldMore) return;
+  async count(isStopped: () => boolean): Promise<void> {
+    if (!this.hasUnknownBlobs) return;
     const uncounted = this.#uncounted ?? (await this.#listUncounted());
     await inParallel([...uncounted], 2, async (blobId) => {
-      if (stopped() || !uncounted.has(blobId)) return;
+      if (isStopped() || !uncounted.has(blobId)) return;
       try {
         const sizeBytes = await this.#sizeOf(blobId, this.#foldersAtStart.has(blobId));
         // Else it was changed meanwhile.
@@ -182,9 +184,9 @@ export class Shelf {
         // The disk does not say: it stays among those that are still to be counted.
       }
     });
-    this.#counted = !stopped();
+    this.#counted = !isStopped();
     if (uncounted.size === 0) this.#foldersAtStart = new Set();
-    await this.links.removeSuspects(stopped);
+    await this.links.cleanUp(isStopped);
   }
 
   /**
@@ -192,17 +194,17 @@ export class Shelf {
    * being removed waits for a sum of nothing.
    */
   async correctCount(listed: number): Promise<void> {
-    if (this.#counted) await this.links.removeSuspects();
-    if (this.mayHoldMore || listed === this.#files) return;
-    await this.#inRound(async () => {
+    if (this.#counted) await this.links.cleanUp();
+    if (this.hasUnknownBlobs || listed === this.#files) return;
+    await this.#enqueue(async () => {
       // What the disk does not show now is left for the next listing: others share the round.
-      await this.#countAnew().catch(() => undefined);
+      await this.#recount().catch(() => undefined);
       return false;
     });
   }
 
   /** In a round, so that no name changes meanwhile, as one may have since the listing. */
-  async #countAnew(): Promise<void> {
+  async #recount(): Promise<void> {
     const blobIds = await this.blobIds();
     if (blobIds.length === this.#files) return;
     const sizes = await inParallel(blobIds, 2, (blobId) => this.#sizeOf(blobId, true));
@@ -212,13 +214,13 @@ export class Shelf {
 
   async #listUncounted(): Promise<Set<BlobId>> {
     let failure: { readonly error: unknown } | undefined;
-    await this.#inRound(async () => {
+    await this.#enqueue(async () => {
       try {
         const names = await this.#names();
         this.#uncounted = new Set(blobIdsIn(names));
         this.#foldersAtStart = new Set(names.flatMap((name) => ownerOfFolder(name) ?? []));
         // A crash may have come between a blob's file and its folder.
-        for (const blobId of this.#foldersAtStart) this.links.suspect(blobId);
+        for (const blobId of this.#foldersAtStart) this.links.markForCleanup(blobId);
       } catch (error) {
         failure = { error }; // not thrown here: others share the round, and their names must be synced
       }
@@ -238,11 +240,11 @@ export class Shelf {
 
   /** False only when no small blob lies here for certain, from the time before there were segments. */
   get mayHoldSmall(): boolean {
-    return this.#directory !== undefined && (this.#smallFiles > 0 || this.mayHoldMore);
+    return this.#directory !== undefined && (this.#smallFiles > 0 || this.hasUnknownBlobs);
   }
 
   /** Whether there are blobs here that `usage` leaves out. */
-  get mayHoldMore(): boolean {
+  get hasUnknownBlobs(): boolean {
     return !this.#counted || (this.#uncounted?.size ?? 0) > 0;
   }
 
@@ -262,7 +264,7 @@ export class Shelf {
   /** Resolves when every change begun is done. Nothing may be begun afterwards. */
   async close(): Promise<void> {
     await this.links.close();
-    await this.#rounds;
+    await this.#batches;
     if (this.#directory !== undefined) this.#options.disk.close(this.#directory);
   }
 
@@ -270,15 +272,15 @@ export class Shelf {
   async #remove(blobId: BlobId): Promise<number> {
     const { disk, failStop } = this.#options;
     const removed = await this.#sizeBeforeChange(blobId);
-    const isCounted = this.#takeFromCount(blobId);
+    const isCounted = this.#excludeFromCount(blobId);
     await failStop.guard("removing a blob", () => disk.unlink(this.pathOf(blobId)));
-    this.#headless.delete(blobId);
-    this.#account(isCounted ? removed : undefined, undefined);
+    this.#damagedHeaders.delete(blobId);
+    this.#updateUsage(isCounted ? removed : undefined, undefined);
     return removed ?? 0;
   }
 
   /** Whether the sum has what is about to change; if not, it will not be counted any more. */
-  #takeFromCount(blobId: BlobId): boolean {
+  #excludeFromCount(blobId: BlobId): boolean {
     return this.#uncounted === undefined ? this.#counted : !this.#uncounted.delete(blobId);
   }
 
@@ -289,7 +291,7 @@ export class Shelf {
       if (names.length > 0) this.#unlinked.push(blobId);
       return await this.#sizeOf(blobId, names.length > 0);
     } catch {
-      this.links.suspect(blobId);
+      this.links.markForCleanup(blobId);
       return undefined;
     }
   }
@@ -298,7 +300,7 @@ export class Shelf {
   async #sizeOf(blobId: BlobId, mayBeLinked: boolean): Promise<number | undefined> {
     const lengthBytes = await this.#options.disk.sizeAt(this.pathOf(blobId));
     if (lengthBytes === undefined) return undefined;
-    return (mayBeLinked ? await this.links.sizeOf(blobId) : undefined) ?? plainBytes(lengthBytes);
+    return (mayBeLinked ? await this.links.sizeOf(blobId) : undefined) ?? payloadBytes(lengthBytes);
   }
 
   /**
@@ -310,20 +312,20 @@ export class Shelf {
       return (await readHeader({ blobId, path: this.pathOf(blobId), disk: this.#options.disk, onFailure })).staged;
     } catch (error) {
       if (!hasCode(error, "blob-damaged")) return undefined;
-      const seen = this.#headless.get(blobId) ?? lastStaged();
-      if (this.#headless.size < maxHeadless) this.#headless.set(blobId, seen);
-      return this.#headless.has(blobId) ? seen : undefined;
+      const seen = this.#damagedHeaders.get(blobId) ?? lastStaged();
+      if (this.#damagedHeaders.size < maxDamagedHeaders) this.#damagedHeaders.set(blobId, seen);
+      return this.#damagedHeaders.has(blobId) ? seen : undefined;
     }
   }
 
-  async #make(): Promise<void> {
+  async #createDirectory(): Promise<void> {
     const { disk, failStop, path, parent } = this.#options;
-    await guardStage(failStop, "making a directory", () => disk.makeDirectory(path));
+    await guardStaging(failStop, "making a directory", () => disk.makeDirectory(path));
     await failStop.guard("syncing a directory", () => disk.syncDirectory(parent));
-    this.#directory = await guardStage(failStop, "opening a directory", () => disk.open(path, "read"));
+    this.#directory = await guardStaging(failStop, "opening a directory", () => disk.open(path, "read"));
   }
 
-  #account(oldSizeBytes: number | undefined, newSizeBytes: number | undefined): void {
+  #updateUsage(oldSizeBytes: number | undefined, newSizeBytes: number | undefined): void {
     // Before the names were listed, nothing is known of the sum.
     if (!this.#counted && this.#uncounted === undefined) return;
     if (oldSizeBytes !== undefined) this.#add(-1, oldSizeBytes);
@@ -337,9 +339,9 @@ export class Shelf {
   }
 
   /** Folders are removed behind the round: one may have thousands of files, and others must not wait for that. */
-  async #changeNames(work: Turn["work"]): Promise<void> {
+  async #changeNames(work: QueuedChange["work"]): Promise<void> {
     let unlinked: readonly BlobId[] = [];
-    await this.#inRound(async () => {
+    await this.#enqueue(async () => {
       const areChanged = await work();
       unlinked = this.#unlinked.splice(0);
       return areChanged;
@@ -347,28 +349,28 @@ export class Shelf {
     for (const blobId of unlinked) await this.links.removeIfUnused(blobId);
   }
 
-  #inRound(work: Turn["work"]): Promise<void> {
+  #enqueue(work: QueuedChange["work"]): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject });
       if (this.#running) return;
       this.#running = true;
-      this.#rounds = this.#runRounds();
+      this.#batches = this.#runBatches();
     });
   }
 
-  async #runRounds(): Promise<void> {
+  async #runBatches(): Promise<void> {
     const { failStop } = this.#options;
     await Promise.resolve(); // calls of the same moment share the first round
     while (this.#waiting.length > 0) {
-      const round = this.#waiting.splice(0);
+      const batch = this.#waiting.splice(0);
       try {
         failStop.check();
         let areNamesChanged = false;
-        for (const turn of round) areNamesChanged = (await turn.work()) || areNamesChanged;
+        for (const change of batch) areNamesChanged = (await change.work()) || areNamesChanged;
         if (areNamesChanged) await this.#sync();
-        for (const turn of round) turn.resolve();
+        for (const change of batch) change.resolve();
       } catch (error) {
-        for (const turn of round) turn.reject(error);
+        for (const change of batch) change.reject(error);
       }
     }
     this.#running = false;

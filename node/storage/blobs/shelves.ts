@@ -2,9 +2,9 @@ import { join } from "node:path";
 import type { BlobId, Staged } from "../../base/ids.ts";
 import { syncDirectory } from "../directories.ts";
 import { type Layout, layoutOf } from "../layout.ts";
-import type { Collected } from "../types.ts";
+import type { CollectResult } from "../types.ts";
 import { inParallel } from "./parallel.ts";
-import { Shelf, type ShelfOptions } from "./shelf.ts";
+import { Shard, type ShardOptions } from "./shelf.ts";
 
 /**
  * Every visible blob that is a file of its own, on 256 shelves.
@@ -17,24 +17,24 @@ import { Shelf, type ShelfOptions } from "./shelf.ts";
  * blob is staged for it, and costs nothing before. Fewer shelves would share more syncs, but measured with 16, 64 and 256
  * the rate differed by less than a tenth: on a journaling file system one commit of the journal serves them all.
  */
-export class Shelves {
+export class ShardStore {
   /** By the first two digits of the id; those that were asked for, or whose directories were there. */
-  readonly #shelves: (Shelf | undefined)[] = Array.from(shelfNames, () => undefined);
+  readonly #shards: (Shard | undefined)[] = Array.from(shardNames, () => undefined);
   /** The same without the places of others, for what is asked at each deposit. */
-  readonly #made: Shelf[] = [];
-  readonly #options: Omit<ShelfOptions, "path">;
+  readonly #created: Shard[] = [];
+  readonly #options: Omit<ShardOptions, "path">;
   readonly #path: string;
   readonly #stage: string;
 
-  private constructor({ blobs, stage }: Pick<Layout, "blobs" | "stage">, options: Omit<ShelfOptions, "path">) {
+  private constructor({ blobs, stage }: Pick<Layout, "blobs" | "stage">, options: Omit<ShardOptions, "path">) {
     this.#path = blobs;
     this.#stage = stage;
     this.#options = options;
   }
 
   /** Makes what is missing of the tree below `dataDir`, and empties the stage directory. */
-  static async open(dataDir: string, options: Omit<ShelfOptions, "path" | "parent">): Promise<Shelves> {
-    const { blobs, stage, formerStage, segments } = layoutOf(dataDir);
+  static async open(dataDir: string, options: Omit<ShardOptions, "path" | "parent">): Promise<ShardStore> {
+    const { blobs, stage, legacyStage, segments } = layoutOf(dataDir);
     const { disk } = options;
     await disk.makeDirectory(blobs);
     await disk.makeDirectory(stage);
@@ -44,50 +44,51 @@ export class Shelves {
     await inParallel(await disk.names(stage), 8, (name) => disk.unlink(join(stage, name)));
     const parent = await disk.open(blobs, "read");
     await disk.syncDirectory(parent);
-    await disk.removeTree(formerStage);
-    const shelves = new Shelves({ blobs, stage }, { ...options, parent });
+    await disk.removeTree(legacyStage);
+    const shards = new ShardStore({ blobs, stage }, { ...options, parent });
     const present = new Set(await disk.names(blobs));
-    const there = shelfNames.filter((name) => present.has(name));
-    await inParallel(there, 8, (name) => shelves.#at(shelfNumber(name)).openExisting());
-    return shelves;
+    const existing = shardNames.filter((name) => present.has(name));
+    await inParallel(existing, 8, (name) => shards.#shardAt(shardNumber(name)).openExisting());
+    return shards;
   }
 
-  of(blobId: BlobId): Shelf {
-    return this.#at(shelfNumber(blobId));
+  shardFor(blobId: BlobId): Shard {
+    return this.#shardAt(shardNumber(blobId));
   }
 
   async remove(blobIds: readonly BlobId[]): Promise<void> {
-    const byShelf = Map.groupBy(blobIds, (blobId) => this.of(blobId));
-    await inParallel([...byShelf], byShelf.size, ([shelf, ofShelf]) => shelf.remove(ofShelf));
+    const byShard = Map.groupBy(blobIds, (blobId) => this.shardFor(blobId));
+    await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) => shard.remove(shardBlobIds));
   }
 
   /** `lastStaged` is the highest number given so far. */
-  async collect(blobIds: readonly BlobId[], upTo: Staged, lastStaged: () => Staged): Promise<Collected> {
-    const byShelf = Map.groupBy(blobIds, (blobId) => this.of(blobId));
-    const collected = await inParallel([...byShelf], byShelf.size, ([shelf, ofShelf]) =>
-      shelf.collect(ofShelf, upTo, lastStaged),
+  async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
+    const byShard = Map.groupBy(blobIds, (blobId) => this.shardFor(blobId));
+    const collected = await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) =>
+      shard.collect(shardBlobIds, maxStaged, lastStaged),
     );
-    const left = collected.flatMap(({ lowestLeft }) => lowestLeft ?? []);
+    const remaining = collected.flatMap(({ lowestRemaining }) => lowestRemaining ?? []);
     return {
       files: collected.reduce((sum, { files }) => sum + files, 0),
       bytes: collected.reduce((sum, { bytes }) => sum + bytes, 0),
-      lowestLeft: left.length === 0 ? undefined : left.reduce((one, other) => (one < other ? one : other)),
+      lowestRemaining:
+        remaining.length === 0 ? undefined : remaining.reduce((one, other) => (one < other ? one : other)),
     };
   }
 
   /** Ids after `after`, in order, one shelf after the other. */
   async *blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
-    for (let number = after === undefined ? 0 : shelfNumber(after); number < this.#shelves.length; number += 1) {
-      const shelf = this.#shelves[number];
-      if (shelf === undefined) continue;
-      const blobIds = await shelf.blobIds();
-      await shelf.correctCount(blobIds.length);
+    for (let number = after === undefined ? 0 : shardNumber(after); number < this.#shards.length; number += 1) {
+      const shard = this.#shards[number];
+      if (shard === undefined) continue;
+      const blobIds = await shard.blobIds();
+      await shard.correctCount(blobIds.length);
       yield after === undefined ? blobIds : blobIds.filter((blobId) => blobId > after);
     }
   }
 
   /** False when the path does not lead to their folder any more: its volume went away. */
-  async areThere(): Promise<boolean> {
+  async isMounted(): Promise<boolean> {
     const { disk } = this.#options;
     return await disk.names(this.#stage).then(
       () => true,
@@ -95,20 +96,20 @@ export class Shelves {
     );
   }
 
-  /** Counts one shelf after the other, until it is `stopped`. */
-  async count(stopped: () => boolean): Promise<void> {
-    for (const shelf of this.#made) if (!stopped()) await shelf.count(stopped);
+  /** Counts one shelf after the other, until it is `isStopped`. */
+  async count(isStopped: () => boolean): Promise<void> {
+    for (const shard of this.#created) if (!isStopped()) await shard.count(isStopped);
   }
 
-  get mayHoldMore(): boolean {
-    return this.#made.some((shelf) => shelf.mayHoldMore);
+  get hasUnknownBlobs(): boolean {
+    return this.#created.some((shard) => shard.hasUnknownBlobs);
   }
 
   usage(): { readonly files: number; readonly bytes: number } {
     let files = 0;
     let bytes = 0;
-    for (const shelf of this.#made) {
-      const usage = shelf.usage();
+    for (const shard of this.#created) {
+      const usage = shard.usage();
       files += usage.files;
       bytes += usage.bytes;
     }
@@ -116,22 +117,22 @@ export class Shelves {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#made.map((shelf) => shelf.close()));
+    await Promise.all(this.#created.map((shard) => shard.close()));
     this.#options.disk.close(this.#options.parent);
   }
 
-  #at(number: number): Shelf {
-    const standing = this.#shelves[number];
-    if (standing !== undefined) return standing;
-    const shelf = new Shelf({ ...this.#options, path: join(this.#path, shelfNames[number] as string) });
-    this.#shelves[number] = shelf;
-    this.#made.push(shelf);
-    return shelf;
+  #shardAt(number: number): Shard {
+    const existing = this.#shards[number];
+    if (existing !== undefined) return existing;
+    const shard = new Shard({ ...this.#options, path: join(this.#path, shardNames[number] as string) });
+    this.#shards[number] = shard;
+    this.#created.push(shard);
+    return shard;
   }
 }
 
-const shelfNames = Array.from({ length: 256 }, (_, number) => number.toString(16).padStart(2, "0"));
+const shardNames = Array.from({ length: 256 }, (_, number) => number.toString(16).padStart(2, "0"));
 
-function shelfNumber(name: string): number {
+function shardNumber(name: string): number {
   return Number.parseInt(name.slice(0, 2), 16);
 }

@@ -3,24 +3,24 @@ import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { BlobWriter, SmallBlob, StoredBlob } from "../types.ts";
-import type { HeldBack } from "./held-back.ts";
+import type { WriteBufferPool } from "./held-back.ts";
 
-export interface SizedWriterOptions {
+export interface SpillingWriterOptions {
   readonly blobId: BlobId;
   readonly expectedBytes: number | undefined;
   /** A blob of more bytes is not kept in memory. */
   readonly limitBytes: number;
-  readonly heldBack: HeldBack;
+  readonly writeBuffers: WriteBufferPool;
   readonly failStop: FailStop;
   /** Stages it on the disk. */
   readonly stage: () => Promise<BlobWriter>;
   /** Makes it durable and visible from memory. */
   readonly store: (blob: SmallBlob) => Promise<StoredBlob>;
   /** Called once: committed, or given up. */
-  readonly onEnd: (writer: SizedWriter) => void;
+  readonly onEnd: (writer: SpillingWriter) => void;
 }
 
-const firstBytes = 4096;
+const initialBufferBytes = 4096;
 
 /**
  * A blob whose place its size decides, which is known at the end only: gathered in memory, and moved into a stage with the
@@ -30,31 +30,31 @@ const firstBytes = 4096;
  *       ├──commit()──► ended, stored
  *       └──cancel(), or a failure──► ended, given up
  */
-export class SizedWriter implements BlobWriter {
+export class SpillingWriter implements BlobWriter {
   readonly blobId: BlobId;
-  readonly #options: SizedWriterOptions;
+  readonly #options: SpillingWriterOptions;
   #bytes: Buffer = Buffer.alloc(0);
   #sizeBytes = 0;
   #staged: BlobWriter | undefined;
   #state: "gathering" | "staged" | "committing" | "committed" | "removed" = "gathering";
   #failure: { readonly error: unknown } | undefined;
   /** The call under way, never rejecting. */
-  #underWay: Promise<unknown> = Promise.resolve();
+  #inFlight: Promise<unknown> = Promise.resolve();
 
-  constructor(options: SizedWriterOptions) {
+  constructor(options: SpillingWriterOptions) {
     this.blobId = options.blobId;
     this.#options = options;
-    const { expectedBytes = firstBytes, limitBytes, heldBack } = options;
-    this.#bytes = this.#allocate(Math.min(heldBack.isFull ? firstBytes : expectedBytes, limitBytes));
+    const { expectedBytes = initialBufferBytes, limitBytes, writeBuffers } = options;
+    this.#bytes = this.#allocate(Math.min(writeBuffers.isFull ? initialBufferBytes : expectedBytes, limitBytes));
   }
 
   async write(chunk: Uint8Array): Promise<void> {
     this.#check();
     if (this.#staged !== undefined) return await this.#staged.write(chunk);
-    if (this.#mayGather(this.#sizeBytes + chunk.length)) return this.#gather(chunk);
-    const moving = this.#move(chunk);
-    this.#underWay = moving.catch(() => undefined);
-    await moving;
+    if (this.#canBuffer(this.#sizeBytes + chunk.length)) return this.#appendToBuffer(chunk);
+    const spilling = this.#spill(chunk);
+    this.#inFlight = spilling.catch(() => undefined);
+    await spilling;
   }
 
   async commit(
@@ -65,24 +65,24 @@ export class SizedWriter implements BlobWriter {
     if (this.#staged !== undefined) return await this.#staged.commit(expected, checksum);
     this.#state = "committing";
     const storing = this.#store(expected, checksum);
-    this.#underWay = storing.catch(() => undefined);
+    this.#inFlight = storing.catch(() => undefined);
     return await storing;
   }
 
   async cancel(): Promise<void> {
     // Nothing more may begin meanwhile.
     this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
-    await this.#underWay;
+    await this.#inFlight;
     if (this.#staged !== undefined) return await this.#staged.cancel();
     if (this.#state === "gathering") this.#end("removed");
   }
 
-  #mayGather(sizeBytes: number): boolean {
-    const { limitBytes, heldBack } = this.#options;
-    return sizeBytes <= this.#bytes.length || (sizeBytes <= limitBytes && !heldBack.isFull);
+  #canBuffer(sizeBytes: number): boolean {
+    const { limitBytes, writeBuffers } = this.#options;
+    return sizeBytes <= this.#bytes.length || (sizeBytes <= limitBytes && !writeBuffers.isFull);
   }
 
-  #gather(chunk: Uint8Array): void {
+  #appendToBuffer(chunk: Uint8Array): void {
     const length = this.#sizeBytes + chunk.length;
     if (length > this.#bytes.length) {
       const larger = this.#allocate(Math.min(Math.max(length, 2 * this.#bytes.length), this.#options.limitBytes));
@@ -93,12 +93,12 @@ export class SizedWriter implements BlobWriter {
     this.#sizeBytes = length;
   }
 
-  async #move(chunk: Uint8Array): Promise<void> {
+  async #spill(chunk: Uint8Array): Promise<void> {
     try {
       this.#staged = await this.#options.stage();
-      const gathered = this.#bytes.subarray(0, this.#sizeBytes);
+      const buffered = this.#bytes.subarray(0, this.#sizeBytes);
       this.#end("staged");
-      await this.#staged.write(gathered);
+      await this.#staged.write(buffered);
       await this.#staged.write(chunk);
     } catch (error) {
       this.#failure ??= { error };
@@ -115,7 +115,7 @@ export class SizedWriter implements BlobWriter {
       const bytes = this.#bytes.subarray(0, this.#sizeBytes);
       if (bytes.length !== sizeBytes)
         throw new DepositoError("size-mismatch", `${bytes.length} bytes came instead of ${sizeBytes}`);
-      const stored = await this.#options.store({ facts: { blobId: this.blobId, sizeBytes, sha256 }, bytes, checksum });
+      const stored = await this.#options.store({ info: { blobId: this.blobId, sizeBytes, sha256 }, bytes, checksum });
       this.#end("committed");
       return stored;
     } catch (error) {
@@ -127,7 +127,7 @@ export class SizedWriter implements BlobWriter {
 
   /** In the place of `#bytes`. */
   #allocate(sizeBytes: number): Buffer {
-    this.#options.heldBack.add(sizeBytes - this.#bytes.length);
+    this.#options.writeBuffers.add(sizeBytes - this.#bytes.length);
     return Buffer.allocUnsafe(sizeBytes);
   }
 

@@ -1,5 +1,5 @@
 import { DepositoError } from "../../base/errors.ts";
-import { systemCode } from "../disk.ts";
+import { systemErrorCode } from "../disk.ts";
 import type { FailStop } from "../fail-stop.ts";
 
 /**
@@ -17,20 +17,20 @@ import type { FailStop } from "../fail-stop.ts";
  *
  * @throws {DepositoError} `not-enough-space`, `internal-error` (no descriptor left), `storage-failed`
  */
-export async function guardStage<T>(failStop: FailStop, what: string, write: () => Promise<T>): Promise<T> {
+export async function guardStaging<T>(failStop: FailStop, operation: string, write: () => Promise<T>): Promise<T> {
   failStop.check();
   try {
     return await write();
   } catch (error) {
-    switch (systemCode(error)) {
+    switch (systemErrorCode(error)) {
       case "ENOSPC":
       case "EDQUOT":
-        throw new DepositoError("not-enough-space", `${what}: the disk is full`, { cause: error });
+        throw new DepositoError("not-enough-space", `${operation}: the disk is full`, { cause: error });
       case "EMFILE":
       case "ENFILE":
-        throw new DepositoError("internal-error", `${what}: too many open files`, { cause: error });
+        throw new DepositoError("internal-error", `${operation}: too many open files`, { cause: error });
       default:
-        throw failStop.fail(what, error);
+        throw failStop.fail(operation, error);
     }
   }
 }

@@ -3,13 +3,13 @@ import { type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncDirectory } from "../directories.ts";
 import type { StorageDisk } from "../disk.ts";
-import { unreadableAtStart } from "../disk-errors.ts";
+import { unreadableAtStartMessage } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
 import type { Layout } from "../layout.ts";
 import { readUInt64, writeUInt64 } from "./format.ts";
-import { guardStage } from "./stage-errors.ts";
+import { guardStaging } from "./stage-errors.ts";
 
-export interface StagedNumbersOptions {
+export interface StagingSequenceOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
@@ -18,33 +18,33 @@ export interface StagedNumbersOptions {
 }
 
 /** What a killed process has not given of these is left out. */
-const reservedAtOnce = 2 ** 18;
+const reservationSize = 2 ** 18;
 /** Without a file, and in releases that had none, each start begins so far behind the one before. */
-const perBoot = 2 ** 35;
-const lastBoot = 2 ** 18 - 1;
+const numbersPerBoot = 2 ** 35;
+const maxBoots = 2 ** 18 - 1;
 const fileBytes = 12;
 
 /**
  * Grow with every blob, across restarts. `<dir>/staged` has a number that none was given behind, u64, and its CRC-32: it is durable before any of
  * those up to there is given.
  */
-export class StagedNumbers {
-  readonly #options: StagedNumbersOptions;
+export class StagingSequence {
+  readonly #options: StagingSequenceOptions;
   #last: number;
   #reserved: number;
   #reserving: Promise<void> | undefined;
 
-  private constructor(options: StagedNumbersOptions, last: number) {
+  private constructor(options: StagingSequenceOptions, last: number) {
     this.#options = options;
     this.#last = last;
     this.#reserved = last;
   }
 
   /** @throws {DepositoError} `storage-failed` when the disk does not show which were given */
-  static async open(options: StagedNumbersOptions): Promise<StagedNumbers> {
+  static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
     const { disk, layout, failStop, boots } = options;
-    const found = await failStop.guard(unreadableAtStart(layout.staged), () => read(disk, layout.staged));
-    return new StagedNumbers(options, found ?? firstOf(boots));
+    const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
+    return new StagingSequence(options, found ?? firstNumberForBoot(boots));
   }
 
   get last(): Staged {
@@ -52,9 +52,9 @@ export class StagedNumbers {
   }
 
   /** Resolves when there are enough for whatever is under way. @throws {DepositoError} `not-enough-space`, `storage-failed` */
-  async ready(): Promise<void> {
-    if (this.#reserved - this.#last >= reservedAtOnce / 2) return;
-    this.#reserving ??= this.#write(this.#last + reservedAtOnce).finally(() => {
+  async reserve(): Promise<void> {
+    if (this.#reserved - this.#last >= reservationSize / 2) return;
+    this.#reserving ??= this.#write(this.#last + reservationSize).finally(() => {
       this.#reserving = undefined;
     });
     await this.#reserving;
@@ -78,18 +78,18 @@ export class StagedNumbers {
     const bytes = Buffer.alloc(fileBytes);
     writeUInt64(bytes, reserved, 0);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 8)), 8);
-    const what = "reserving numbers for blobs";
-    await guardStage(failStop, what, async () => {
+    const operation = "reserving numbers for blobs";
+    await guardStaging(failStop, operation, async () => {
       await disk.unlink(layout.newStaged);
       const fd = await disk.create(layout.newStaged);
       try {
         await disk.write(fd, [bytes], 0);
-        await failStop.guard(what, () => disk.syncFile(fd));
+        await failStop.guard(operation, () => disk.syncFile(fd));
       } finally {
         disk.close(fd);
       }
     });
-    await failStop.guard(what, async () => {
+    await failStop.guard(operation, async () => {
       await disk.rename(layout.newStaged, layout.staged);
       await syncDirectory(disk, layout.root);
     });
@@ -111,6 +111,6 @@ async function read(disk: StorageDisk, path: string): Promise<number | undefined
 }
 
 /** Behind all that former starts have given; after the last start that could give any, behind half of what it had. */
-function firstOf(boots: number): number {
-  return boots <= lastBoot ? boots * perBoot : lastBoot * perBoot + perBoot / 2;
+function firstNumberForBoot(boots: number): number {
+  return boots <= maxBoots ? boots * numbersPerBoot : maxBoots * numbersPerBoot + numbersPerBoot / 2;
 }

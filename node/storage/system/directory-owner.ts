@@ -3,36 +3,36 @@ import { readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import type { Logger } from "../../base/logger.ts";
-import { layoutOf, meaningOf } from "../layout.ts";
+import { classifyName, layoutOf } from "../layout.ts";
 
 /** The topmost folder of a path that is not there yet, or undefined: what a command makes there is all its own. */
-export async function firstMissing(path: string): Promise<string | undefined> {
+export async function firstMissingAncestor(path: string): Promise<string | undefined> {
   let missing: string | undefined;
   for (let at = resolve(path); ; at = dirname(at)) {
-    const isThere = await stat(at).then(
+    const exists = await stat(at).then(
       () => true,
       (error: NodeJS.ErrnoException) => error.code !== "ENOENT",
     );
-    if (isThere) return missing;
+    if (exists) return missing;
     missing = at;
   }
 }
 
 /**
  * Gives the metadata in a data directory to the account that owns the directory, and that the node runs as. What a command
- * wrote there as root, that node could not open. If the command has `made` the directory, or folders above it, all of that
+ * wrote there as root, that node could not open. If the command has `created` the directory, or folders above it, all of that
  * goes to the owner of the folder where it lies. `chown` follows no link that this account may have made there meanwhile.
  */
-export async function giveToOwner(root: string, logger: Logger, made?: string): Promise<void> {
+export async function chownToDirectoryOwner(root: string, logger: Logger, created?: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
   try {
-    const { uid, gid } = await stat(made === undefined ? root : dirname(made));
-    if (made !== undefined && uid === 0)
+    const { uid, gid } = await stat(created === undefined ? root : dirname(created));
+    if (created !== undefined && uid === 0)
       logger.warn(
         { root },
         "the new data directory belongs to root, as the folder above does; if the node runs as another account, give it to that one",
       );
-    const paths = made === undefined ? await metadataIn(root) : [made];
+    const paths = created === undefined ? await metadataPaths(root) : [created];
     if (paths.length > 0) await promisify(execFile)("chown", ["-RhP", "--", `${uid}:${gid}`, ...paths]);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === "stat") return; // there is no directory
@@ -43,10 +43,10 @@ export async function giveToOwner(root: string, logger: Logger, made?: string): 
   }
 }
 
-async function metadataIn(root: string): Promise<string[]> {
+async function metadataPaths(root: string): Promise<string[]> {
   const layout = layoutOf(root);
   return (await readdir(root)).flatMap((name) => {
     const path = join(root, name);
-    return path === layout.lock || path === layout.hardState || meaningOf(name).type === "generation" ? [path] : [];
+    return path === layout.lock || path === layout.hardState || classifyName(name).type === "generation" ? [path] : [];
   });
 }

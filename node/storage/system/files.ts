@@ -1,10 +1,10 @@
 import fs from "node:fs";
 import { systemClock } from "../../base/clock.ts";
-import { type StorageDisk, systemCode } from "../disk.ts";
-import { PageCache } from "./page-cache.ts";
+import { type StorageDisk, systemErrorCode } from "../disk.ts";
+import { PageCacheReader } from "./page-cache.ts";
 
 /** The part of a disk that is about files and names. */
-export type DiskFiles = Omit<StorageDisk, "lock" | "createLevel" | "levelBytes" | "cutLevel" | "openLevel">;
+export type DiskFiles = Omit<StorageDisk, "lock" | "createLevelDb" | "levelDbBytes" | "repairLevelDb" | "openLevelDb">;
 
 /** With fewer free inodes a disk counts as full: replicas, which take one each, must leave some to LevelDB. */
 const minFreeInodes = 1000;
@@ -14,22 +14,22 @@ const writesThrough = process.platform === "linux";
 const { O_RDWR, O_DSYNC } = fs.constants;
 const flags = { read: "r", update: "r+", synced: writesThrough ? O_RDWR | O_DSYNC : "r+" } as const;
 
-const pageCache = new PageCache(systemClock);
+const pageCache = new PageCacheReader(systemClock);
 
 /**
  * The operating system's files. Calls run in libuv's thread pool, except those that hardly ever wait for the disk: `close`,
  * `sizeOf`, and small reads of what was touched lately. `fs.promises` would double the cost of storing a small blob.
  */
 export const systemFiles: DiskFiles = {
-  create: (path) => opened(call((done) => fs.open(path, "wx", 0o600, done))),
-  open: (path, access) => opened(call((done) => fs.open(path, flags[access], done))),
+  create: (path) => trackOpened(call((done) => fs.open(path, "wx", 0o600, done))),
+  open: (path, access) => trackOpened(call((done) => fs.open(path, flags[access], done))),
   async write(fd, parts, position) {
     let rest = parts.filter((part) => part.length > 0);
     for (let at = position; rest.length > 0; ) {
       const written = await call<number>((done) => fs.writev(fd, rest, at, done));
-      pageCache.touched(fd, at, written);
+      pageCache.recordAccess(fd, at, written);
       at += written;
-      rest = behind(rest, written);
+      rest = skipBytes(rest, written);
     }
   },
   async writeSynced(fd, parts, position) {
@@ -39,12 +39,12 @@ export const systemFiles: DiskFiles = {
   async read(fd, into, position) {
     let filled = pageCache.read(fd, into, position) ?? 0;
     while (filled < into.length) {
-      const got = await call<number>((done) =>
+      const bytesRead = await call<number>((done) =>
         fs.read(fd, into, filled, into.length - filled, position + filled, done),
       );
-      if (got === 0) break;
-      pageCache.touched(fd, position + filled, got);
-      filled += got;
+      if (bytesRead === 0) break;
+      pageCache.recordAccess(fd, position + filled, bytesRead);
+      filled += bytesRead;
     }
     return filled;
   },
@@ -57,7 +57,7 @@ export const systemFiles: DiskFiles = {
     try {
       await call<void>((done) => fs.mkdir(path, 0o700, done));
     } catch (error) {
-      if (systemCode(error) !== "EEXIST") throw error;
+      if (systemErrorCode(error) !== "EEXIST") throw error;
     }
   },
   removeTree: (path) => call((done) => fs.rm(path, { recursive: true, force: true }, done)),
@@ -67,7 +67,7 @@ export const systemFiles: DiskFiles = {
     const removed = await orMissing(call<true>((done) => fs.unlink(path, (error) => done(error, true))));
     return removed ?? false;
   },
-  async room(path) {
+  async space(path) {
     const disk: fs.StatsFs & { readonly frsize?: number } = await call<fs.StatsFs>((done) => fs.statfs(path, done));
     const totalBytes = Math.min(disk.blocks * (disk.frsize ?? disk.bsize), Number.MAX_SAFE_INTEGER);
     return { freeBytes: freeBytesOf(disk), totalBytes };
@@ -86,9 +86,9 @@ export function freeBytesOf(
   return lacksInodes ? 0 : Math.min(bavail * frsize, Number.MAX_SAFE_INTEGER);
 }
 
-async function opened(opening: Promise<number>): Promise<number> {
+async function trackOpened(opening: Promise<number>): Promise<number> {
   const fd = await opening;
-  pageCache.opened(fd);
+  pageCache.recordOpen(fd);
   return fd;
 }
 
@@ -102,13 +102,13 @@ async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
   try {
     return await result;
   } catch (error) {
-    if (systemCode(error) === "ENOENT") return undefined;
+    if (systemErrorCode(error) === "ENOENT") return undefined;
     throw error;
   }
 }
 
 /** What is left of `parts` once the first `written` bytes are gone. */
-function behind(parts: readonly Uint8Array[], written: number): Uint8Array[] {
+function skipBytes(parts: readonly Uint8Array[], written: number): Uint8Array[] {
   const rest: Uint8Array[] = [];
   let skip = written;
   for (const part of parts) {

@@ -1,9 +1,9 @@
 import { mkdir, stat } from "node:fs/promises";
-import { type DiskLock, type LevelHandle, LevelLockedError } from "../disk.ts";
+import { type DiskLock, type LevelDbHandle, LevelDbLockedError } from "../disk.ts";
 import { openOrCreateDatabase } from "./level-database.ts";
 
 // Also keeps the LevelDB reachable, because its lock ends when it is garbage-collected.
-const heldHere = new Map<string, LevelHandle | "being-opened">();
+const heldLocks = new Map<string, LevelDbHandle | "being-opened">();
 
 /**
  * `StorageDisk.lock` on the real disk: an empty LevelDB, held open.
@@ -17,19 +17,19 @@ export async function lockFolder(path: string): Promise<DiskLock> {
   await mkdir(path, { recursive: true });
   const { dev, ino } = await stat(path, { bigint: true });
   const key = `${dev}:${ino}`;
-  if (heldHere.has(key)) throw new LevelLockedError(path, "this process");
-  heldHere.set(key, "being-opened");
+  if (heldLocks.has(key)) throw new LevelDbLockedError(path, "this process");
+  heldLocks.set(key, "being-opened");
   try {
-    const level = await openOrCreateDatabase(path, { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 });
-    heldHere.set(key, level);
+    const db = await openOrCreateDatabase(path, { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 });
+    heldLocks.set(key, db);
     return {
       release: async () => {
-        await level.close();
-        heldHere.delete(key);
+        await db.close();
+        heldLocks.delete(key);
       },
     };
   } catch (error) {
-    heldHere.delete(key);
+    heldLocks.delete(key);
     throw error;
   }
 }

@@ -6,28 +6,28 @@ import type { Write } from "../../catalog/types.ts";
 import { syncDirectory } from "../directories.ts";
 import {
   type KeyRange,
-  LevelClosedError,
-  LevelDamagedError,
-  type LevelHandle,
-  LevelLockedError,
-  type LevelMemory,
-  type LevelReader,
-  type LevelSnapshot,
+  LevelDbClosedError,
+  LevelDbDamagedError,
+  type LevelDbHandle,
+  LevelDbLockedError,
+  type LevelDbMemory,
+  type LevelDbReader,
+  type LevelDbSnapshot,
   type Row,
-  systemCode,
+  systemErrorCode,
 } from "../disk.ts";
 import { systemFiles } from "./files.ts";
 import { requireReadableWals, syncWals } from "./level-wal.ts";
-import { TableCheck } from "./table-check.ts";
+import { TableChecker } from "./table-check.ts";
 
 type Database = Level<Uint8Array, Uint8Array>;
 type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
 
 /**
- * `StorageDisk.createLevel` on the real disk: the folder and its name are synced. Only this creates: with a missing
+ * `StorageDisk.createLevelDb` on the real disk: the folder and its name are synced. Only this creates: with a missing
  * `CURRENT` file, LevelDB would otherwise turn a full store into an empty one without a word.
  */
-export async function createDatabase(path: string, memory: LevelMemory): Promise<LevelHandle> {
+export async function createDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
   await mkdir(path);
   const database = await start(path, memory, { createIfMissing: true, errorIfExists: true });
   await syncDirectory(systemFiles, path);
@@ -36,11 +36,11 @@ export async function createDatabase(path: string, memory: LevelMemory): Promise
 }
 
 /**
- * `StorageDisk.openLevel` on the real disk. Tables are checked before, or in the first minutes if they were sound
+ * `StorageDisk.openLevelDb` on the real disk. Tables are checked before, or in the first minutes if they were sound
  * earlier.
  */
-export async function openDatabase(path: string, memory: LevelMemory, clock = systemClock): Promise<LevelHandle> {
-  const tables = await TableCheck.before(path, clock);
+export async function openDatabase(path: string, memory: LevelDbMemory, clock = systemClock): Promise<LevelDbHandle> {
+  const tables = await TableChecker.checkBeforeOpen(path, clock);
   await requireReadableWals(path);
   const database = await start(path, memory, { createIfMissing: false, errorIfExists: false }, tables);
   tables.start();
@@ -48,16 +48,16 @@ export async function openDatabase(path: string, memory: LevelMemory, clock = sy
 }
 
 /** Opens or creates a LevelDB: only for the lock, which has no data to lose. */
-export async function openOrCreateDatabase(path: string, memory: LevelMemory): Promise<LevelHandle> {
+export async function openOrCreateDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
   return start(path, memory, { createIfMissing: true, errorIfExists: false });
 }
 
 async function start(
   path: string,
-  { writeBufferBytes, cacheBytes }: LevelMemory,
-  how: { readonly createIfMissing: boolean; readonly errorIfExists: boolean },
-  tables?: TableCheck,
-): Promise<LevelHandle> {
+  { writeBufferBytes, cacheBytes }: LevelDbMemory,
+  openOptions: { readonly createIfMissing: boolean; readonly errorIfExists: boolean },
+  tables?: TableChecker,
+): Promise<LevelDbHandle> {
   const database: Database = new Level(path, {
     keyEncoding: "view",
     valueEncoding: "view",
@@ -65,26 +65,26 @@ async function start(
     compression: false,
     writeBufferSize: writeBufferBytes,
     cacheSize: cacheBytes,
-    ...how,
+    ...openOptions,
   });
   try {
     await database.open();
   } catch (error) {
     throw openFailure(path, error instanceof Error && error.cause !== undefined ? error.cause : error);
   }
-  return new LevelDatabase(path, database, tables);
+  return new LevelDbDatabase(path, database, tables);
 }
 
 // Classified by text because LevelDB gives one code for "no such file" and "no space left", and only the first means
 // that the content is gone.
 function openFailure(path: string, cause: unknown): unknown {
   const message = `${path}: ${String(cause)}`;
-  if (systemCode(cause) === "LEVEL_LOCKED") {
+  if (systemErrorCode(cause) === "LEVEL_LOCKED") {
     const holder = message.includes("already held by process") ? "this process" : "another process";
-    return new LevelLockedError(path, holder, { cause });
+    return new LevelDbLockedError(path, holder, { cause });
   }
   const gone = /No such file|does not exist/.test(message);
-  return systemCode(cause) === "LEVEL_CORRUPTION" || gone ? new LevelDamagedError(message, { cause }) : cause;
+  return systemErrorCode(cause) === "LEVEL_CORRUPTION" || gone ? new LevelDbDamagedError(message, { cause }) : cause;
 }
 
 const closedCodes: readonly (string | undefined)[] = [
@@ -94,22 +94,22 @@ const closedCodes: readonly (string | undefined)[] = [
 ];
 
 function readFailure(error: unknown): unknown {
-  return closedCodes.includes(systemCode(error)) ? new LevelClosedError(String(error), { cause: error }) : error;
+  return closedCodes.includes(systemErrorCode(error)) ? new LevelDbClosedError(String(error), { cause: error }) : error;
 }
 
-class DatabaseReader implements LevelReader {
+class DatabaseReader implements LevelDbReader {
   readonly #database: Database;
   readonly #snapshot: DatabaseSnapshot | undefined;
-  readonly #tables: TableCheck | undefined;
+  readonly #tables: TableChecker | undefined;
 
-  constructor(database: Database, snapshot: DatabaseSnapshot | undefined, tables: TableCheck | undefined) {
+  constructor(database: Database, snapshot: DatabaseSnapshot | undefined, tables: TableChecker | undefined) {
     this.#database = database;
     this.#snapshot = snapshot;
     this.#tables = tables;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#requireSound();
+    this.#requireIntact();
     try {
       // Without options `level` takes a faster path.
       return this.#snapshot === undefined
@@ -137,15 +137,15 @@ class DatabaseReader implements LevelReader {
   }
 
   async first(range: KeyRange, limit: number): Promise<readonly Row[]> {
-    const most = Math.max(2, limit);
-    const iterator = this.#iterator(range, { limit: most, highWaterMarkBytes: 1 << 20 });
+    const maxRows = Math.max(2, limit);
+    const iterator = this.#iterator(range, { limit: maxRows, highWaterMarkBytes: 1 << 20 });
     try {
       const rows: Row[] = [];
       for (let isLast = false; !isLast; ) {
-        isLast = rows.length === most - 1;
+        isLast = rows.length === maxRows - 1;
         // LevelDB reports tables and blocks that it skipped, because it could not read them, only where it comes to an end. That of a page
         // is behind its last row, and `next`, which reads ahead, comes there.
-        const group = isLast ? [await iterator.next()] : await iterator.nextv(most - 1 - rows.length);
+        const group = isLast ? [await iterator.next()] : await iterator.nextv(maxRows - 1 - rows.length);
         if (group.length === 0) break;
         for (const entry of group) if (entry !== undefined) rows.push({ key: entry[0], value: entry[1] });
       }
@@ -157,12 +157,12 @@ class DatabaseReader implements LevelReader {
     }
   }
 
-  #requireSound(): void {
-    if (this.#tables?.damage !== undefined) throw new LevelDamagedError(this.#tables.damage);
+  #requireIntact(): void {
+    if (this.#tables?.damage !== undefined) throw new LevelDbDamagedError(this.#tables.damage);
   }
 
   #iterator(range: KeyRange, options: { readonly limit?: number; readonly highWaterMarkBytes: number }) {
-    this.#requireSound();
+    this.#requireIntact();
     try {
       const snapshot = this.#snapshot;
       return this.#database.iterator({ gte: range.from, lt: range.before, snapshot, ...options });
@@ -172,13 +172,13 @@ class DatabaseReader implements LevelReader {
   }
 }
 
-class LevelDatabase implements LevelHandle {
+class LevelDbDatabase implements LevelDbHandle {
   readonly #path: string;
   readonly #database: Database;
   readonly #reader: DatabaseReader;
-  readonly #tables: TableCheck | undefined;
+  readonly #tables: TableChecker | undefined;
 
-  constructor(path: string, database: Database, tables: TableCheck | undefined) {
+  constructor(path: string, database: Database, tables: TableChecker | undefined) {
     this.#path = path;
     this.#database = database;
     this.#reader = new DatabaseReader(database, undefined, tables);
@@ -211,7 +211,7 @@ class LevelDatabase implements LevelHandle {
     return syncWals(this.#path);
   }
 
-  snapshot(): LevelSnapshot {
+  snapshot(): LevelDbSnapshot {
     const snapshot = this.#database.snapshot();
     const reader = new DatabaseReader(this.#database, snapshot, this.#tables);
     return {

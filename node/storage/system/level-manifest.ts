@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ByteReader } from "./byte-reader.ts";
-import { readLevelLog } from "./level-records.ts";
+import { readLevelDbLog } from "./level-records.ts";
 
 /** The files that a LevelDB consists of. Its folder may have others, which an interrupted compaction has left. */
 export interface LiveFiles {
@@ -26,7 +26,7 @@ export interface LiveFiles {
 export async function liveFiles(folder: string): Promise<LiveFiles | undefined> {
   const name = /^(MANIFEST-\d+)\n$/.exec(await readFile(join(folder, "CURRENT"), "latin1"))?.[1];
   if (name === undefined) return undefined;
-  const { records, end } = readLevelLog(await readFile(join(folder, name)));
+  const { records, end } = readLevelDbLog(await readFile(join(folder, name)));
   // Like LevelDB, ignores an edit that was being written when the power was cut.
   if (end === "damaged") return undefined;
   const live = { tables: new Set<number>(), oldestWal: 0 };

@@ -9,7 +9,7 @@ import { maskedCrc32c } from "../../base/crc32c.ts";
  *   fragment:         crc32c 4 · length 2 · kind 1 (full, first, middle, last) · payload
  *   record:           one full fragment, or a first one, middle ones and a last one
  */
-export interface LevelRecord {
+export interface LevelDbRecord {
   readonly payload: Buffer;
   /** The offset in the file after it. */
   readonly end: number;
@@ -19,7 +19,7 @@ export interface LevelRecord {
  * What follows the last whole record: nothing, a record that is cut off by the end of the file, only zeros (the file
  * had grown, and its pages were not written), or something else.
  */
-export type LevelLogEnd = "whole" | "cut off" | "zeros" | "damaged";
+export type LevelDbLogEnd = "whole" | "cut off" | "zeros" | "damaged";
 
 const blockBytes = 32_768;
 const headerBytes = 7;
@@ -35,8 +35,11 @@ interface Fragment {
  * The records before the first that is not whole. LevelDB itself continues after that one: it skips zeros silently, and
  * records with wrong checksums with only a line in its own log.
  */
-export function readLevelLog(file: Buffer): { readonly records: readonly LevelRecord[]; readonly end: LevelLogEnd } {
-  const records: LevelRecord[] = [];
+export function readLevelDbLog(file: Buffer): {
+  readonly records: readonly LevelDbRecord[];
+  readonly end: LevelDbLogEnd;
+} {
+  const records: LevelDbRecord[] = [];
   let parts: Buffer[] = [];
   for (let at = 0; ; ) {
     const left = blockBytes - (at % blockBytes);
@@ -59,7 +62,7 @@ export function readLevelLog(file: Buffer): { readonly records: readonly LevelRe
 }
 
 // In the order of LevelDB's own reader, so that both see the same end.
-function fragmentAt(file: Buffer, at: number, leftInBlock: number): Fragment | LevelLogEnd {
+function fragmentAt(file: Buffer, at: number, leftInBlock: number): Fragment | LevelDbLogEnd {
   if (at >= file.byteLength) return "whole";
   if (at + headerBytes > file.byteLength) return "cut off";
   const end = at + headerBytes + file.readUInt16LE(at + 4);

@@ -7,7 +7,7 @@ import { liveFiles } from "./level-manifest.ts";
 /**
  * Checks every block of every table of a LevelDB against its checksum; returns the damage, or undefined. LevelDB does
  * not compare the checksums when it reads: it returns damaged blocks as data, and on some damage an `assert` ends the
- * process, again after each restart. So this runs before it is opened. `isSound` says which tables need not be read.
+ * process, again after each restart. So this runs before it is opened. `isVerified` says which tables need not be read.
  * @throws the system's error for a file that is missing or cannot be read
  *
  * A table (`doc/table_format.md`):
@@ -16,28 +16,28 @@ import { liveFiles } from "./level-manifest.ts";
  *   each block:  content · kind 1 (0: not compressed, the only one we write) · crc32c over both 4
  *   index block: (shared · unshared · length · key rest · handle of a block)* · restarts · their count 4
  */
-export async function damageInTables(
+export async function findTableDamage(
   folder: string,
-  isSound: (path: string) => Promise<boolean> = async () => false,
+  isVerified: (path: string) => Promise<boolean> = async () => false,
 ): Promise<string | undefined> {
-  const paths = await tablesOf(folder);
+  const paths = await liveTablePaths(folder);
   if (paths === undefined) return `${folder}: CURRENT or the manifest is damaged`;
   for (const path of paths) {
-    const damage = (await isSound(path)) ? undefined : await damageAt(path);
+    const damage = (await isVerified(path)) ? undefined : await verifyTableFile(path);
     if (damage !== undefined) return damage;
   }
   return undefined;
 }
 
 /** The paths of all live tables; undefined when the manifest is damaged. */
-export async function tablesOf(folder: string): Promise<readonly string[] | undefined> {
+export async function liveTablePaths(folder: string): Promise<readonly string[] | undefined> {
   const live = await liveFiles(folder);
   return live && [...live.tables].map((number) => join(folder, `${String(number).padStart(6, "0")}.ldb`));
 }
 
 /** The damage of one table, or undefined. @throws the system's error when it cannot be read */
-export async function damageAt(path: string): Promise<string | undefined> {
-  const damage = damageInTable(await readFile(path));
+export async function verifyTableFile(path: string): Promise<string | undefined> {
+  const damage = verifyTable(await readFile(path));
   return damage && `${path}: ${damage}`;
 }
 
@@ -45,7 +45,7 @@ const footerBytes = 48;
 const trailerBytes = 5;
 const magic = Buffer.from("57fb808b247547db", "hex");
 
-function damageInTable(table: Buffer): string | undefined {
+function verifyTable(table: Buffer): string | undefined {
   const footer = table.subarray(Math.max(0, table.byteLength - footerBytes));
   if (!footer.subarray(-magic.byteLength).equals(magic)) return "it has no footer";
   const handles = new ByteReader(footer);

@@ -1,10 +1,10 @@
 import { open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { namesIn, syncDirectory } from "../directories.ts";
-import { type LevelCut, systemCode } from "../disk.ts";
+import { listDirectory, syncDirectory } from "../directories.ts";
+import { systemErrorCode, type WalTruncation } from "../disk.ts";
 import { systemFiles } from "./files.ts";
 import { liveFiles } from "./level-manifest.ts";
-import { readLevelLog } from "./level-records.ts";
+import { readLevelDbLog } from "./level-records.ts";
 
 /**
  * Repairs the write-ahead log of a LevelDB after a power cut, which may have lost unsynced batches anywhere, not only
@@ -20,21 +20,21 @@ import { readLevelLog } from "./level-records.ts";
  * A batch is one record, so it is kept whole or not at all. The sequence numbers continue from file to file: they
  * reveal missing batches between valid ones, and blocks of former files.
  *
- * `StorageDisk.cutLevel` on the real disk: durable when it resolves.
+ * `StorageDisk.repairLevelDb` on the real disk: durable when it resolves.
  * @throws the system's error for a file that is missing or cannot be read; nothing is cut then
  */
-export async function cutWal(folder: string): Promise<LevelCut | undefined> {
+export async function repairWal(folder: string): Promise<WalTruncation | undefined> {
   const live = await liveFiles(folder);
   if (live === undefined) return undefined;
   const newer = await liveWals(folder, live.oldestWal);
   let next: bigint | undefined;
   for (let wal = newer.shift(); wal !== undefined; wal = newer.shift()) {
     const file = await readFile(wal.path);
-    const sound = soundPart(file, next);
-    if (sound.finding !== undefined) {
-      return cutAt(folder, wal.path, { keep: sound.bytes, of: file.byteLength, finding: sound.finding }, newer);
+    const valid = validPrefix(file, next);
+    if (valid.finding !== undefined) {
+      return truncateAt(folder, wal.path, { keep: valid.bytes, of: file.byteLength, finding: valid.finding }, newer);
     }
-    next = sound.next;
+    next = valid.next;
   }
   return undefined;
 }
@@ -63,7 +63,7 @@ export async function syncWals(folder: string): Promise<void> {
       }
     } catch (error) {
       // LevelDB removes it once a synced table holds the same.
-      if (systemCode(error) !== "ENOENT") throw error;
+      if (systemErrorCode(error) !== "ENOENT") throw error;
     }
   }
   await syncDirectory(systemFiles, folder);
@@ -76,7 +76,7 @@ interface Wal {
 
 /** The files from the oldest to the newest, including the one that the manifest names even if it is missing. */
 async function liveWals(folder: string, oldest: number): Promise<Wal[]> {
-  const names = (await namesIn(systemFiles, folder)).filter((name) => /^\d+\.log$/.test(name));
+  const names = (await listDirectory(systemFiles, folder)).filter((name) => /^\d+\.log$/.test(name));
   const all = new Set(oldest === 0 ? names : [...names, nameOf(oldest)]);
   const wals = [...all].map((name) => ({ number: Number.parseInt(name, 10), path: join(folder, name) }));
   return wals.filter(({ number }) => number >= oldest).sort((one, other) => one.number - other.number);
@@ -89,15 +89,15 @@ function nameOf(number: number): string {
 const batchHeaderBytes = 12;
 
 /**
- * The length of the unbroken sequence of batches at the start of the file, and what ends it too early; `due`: the first
+ * The length of the unbroken sequence of batches at the start of the file, and what ends it too early; `expectedSequence`: the first
  * number.
  */
-function soundPart(
+function validPrefix(
   file: Buffer,
-  due: bigint | undefined,
+  expectedSequence: bigint | undefined,
 ): { readonly bytes: number; readonly next: bigint | undefined; readonly finding: string | undefined } {
-  const { records, end } = readLevelLog(file);
-  let next = due;
+  const { records, end } = readLevelDbLog(file);
+  let next = expectedSequence;
   let bytes = 0;
   for (const record of records) {
     const { payload } = record;
@@ -111,12 +111,12 @@ function soundPart(
 }
 
 // The newer files first: if the older one were cut before they are gone, they would seem to continue it.
-async function cutAt(
+async function truncateAt(
   folder: string,
   path: string,
   cut: { readonly keep: number; readonly of: number; readonly finding: string },
   newer: readonly Wal[],
-): Promise<LevelCut> {
+): Promise<WalTruncation> {
   for (const wal of newer) await rm(wal.path);
   await syncDirectory(systemFiles, folder);
   if (cut.keep < cut.of) {

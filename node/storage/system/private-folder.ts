@@ -5,7 +5,7 @@ import { join } from "node:path";
  * For `process.umask`: all that a node writes is private to its account, including LevelDB's files with the names of
  * all files.
  */
-export const ownAccountOnly = 0o077;
+export const privateUmask = 0o077;
 
 const privateFolder = 0o700;
 const privateFile = 0o600;
@@ -16,16 +16,16 @@ const privateFile = 0o600;
  */
 export async function makePrivate(folder: string): Promise<void> {
   await chmod(folder, privateFolder);
-  await closeAllIn(folder);
+  await makeContentsPrivate(folder);
 }
 
-async function closeAllIn(folder: string): Promise<void> {
+async function makeContentsPrivate(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
     if (!entry.isDirectory() && !entry.isFile()) continue;
     const { mode } = await stat(path);
-    if ((mode & ownAccountOnly) === 0) continue;
-    if (entry.isDirectory()) await closeAllIn(path);
+    if ((mode & privateUmask) === 0) continue;
+    if (entry.isDirectory()) await makeContentsPrivate(path);
     await chmod(path, entry.isDirectory() ? privateFolder : privateFile);
   }
 }

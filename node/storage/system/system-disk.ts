@@ -3,7 +3,7 @@ import type { StorageDisk } from "../disk.ts";
 import { systemFiles } from "./files.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { createDatabase, openDatabase } from "./level-database.ts";
-import { cutWal } from "./level-wal.ts";
+import { repairWal } from "./level-wal.ts";
 
 async function folderBytes(path: string): Promise<number> {
   const sizes = await Promise.all((await systemFiles.names(path)).map((name) => systemFiles.sizeAt(join(path, name))));
@@ -14,8 +14,8 @@ async function folderBytes(path: string): Promise<number> {
 export const systemDisk: StorageDisk = {
   ...systemFiles,
   lock: lockFolder,
-  createLevel: createDatabase,
-  levelBytes: folderBytes,
-  cutLevel: cutWal,
-  openLevel: openDatabase,
+  createLevelDb: createDatabase,
+  levelDbBytes: folderBytes,
+  repairLevelDb: repairWal,
+  openLevelDb: openDatabase,
 };

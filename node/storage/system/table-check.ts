@@ -1,15 +1,15 @@
 import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { pause } from "../../base/aborting.ts";
+import { sleep } from "../../base/aborting.ts";
 import type { Clock } from "../../base/clock.ts";
-import { LevelDamagedError, systemCode } from "../disk.ts";
-import { damageAt, damageInTables, tablesOf } from "./level-tables.ts";
+import { LevelDbDamagedError, systemErrorCode } from "../disk.ts";
+import { findTableDamage, liveTablePaths, verifyTableFile } from "./level-tables.ts";
 
 /** The pause after the start, and before looking for new tables again. */
 const firstPauseMs = 2000;
 const nextPauseMs = 600_000;
 /** The rest after a table, as a multiple of the time that it took. */
-const restPerTable = 4;
+const pauseFactor = 4;
 
 /**
  * Compares the tables of one LevelDB with their checksums, if possible while it is in use, because a gigabyte takes seconds.
@@ -21,38 +21,38 @@ const restPerTable = 4;
  * written again when all tables were read, or the LevelDB is closed. If a damaged table ends the process, the next
  * start therefore reads all tables first.
  */
-export class TableCheck {
+export class TableChecker {
   /** The damage of a table; once it is set, nothing that the LevelDB returns can be trusted. */
   damage: string | undefined;
   readonly #folder: string;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
   /** Tables found sound: since the opening, or before it. */
-  readonly #read = new Set<string>();
-  readonly #checked: ReadonlySet<string>;
+  readonly #verified = new Set<string>();
+  readonly #previouslyVerified: ReadonlySet<string>;
   #running: Promise<void> = Promise.resolve();
 
   private constructor(folder: string, clock: Clock, checked: ReadonlySet<string>) {
     this.#folder = folder;
     this.#clock = clock;
-    this.#checked = checked;
+    this.#previouslyVerified = checked;
   }
 
   /** @throws {LevelDamagedError}; what the system says of a file that cannot be read */
-  static async before(folder: string, clock: Clock): Promise<TableCheck> {
+  static async checkBeforeOpen(folder: string, clock: Clock): Promise<TableChecker> {
     const checked = await takeChecked(folder);
-    const check = new TableCheck(folder, clock, checked);
-    const damage = await damageInTables(folder, async (path) => {
-      const stamp = await stampOf(path);
-      if (stamp === undefined || !checked.has(stamp)) {
-        if (stamp !== undefined) check.#read.add(stamp);
+    const check = new TableChecker(folder, clock, checked);
+    const damage = await findTableDamage(folder, async (path) => {
+      const fingerprint = await fingerprintOf(path);
+      if (fingerprint === undefined || !checked.has(fingerprint)) {
+        if (fingerprint !== undefined) check.#verified.add(fingerprint);
         return false;
       }
       // Its content is checked later, but an unreadable table must be found now.
       await (await open(path, "r")).close();
       return true;
     });
-    if (damage !== undefined) throw new LevelDamagedError(damage);
+    if (damage !== undefined) throw new LevelDbDamagedError(damage);
     return check;
   }
 
@@ -70,11 +70,11 @@ export class TableCheck {
 
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    for (let restMs = firstPauseMs; ; restMs = nextPauseMs) {
-      await pause(this.#clock, restMs, signal);
+    for (let pauseMs = firstPauseMs; ; pauseMs = nextPauseMs) {
+      await sleep(this.#clock, pauseMs, signal);
       if (signal.aborted) return;
       try {
-        await this.#look();
+        await this.#checkTables();
       } catch {
         // An unreadable table is tried again, at the latest at the next start.
       }
@@ -82,27 +82,30 @@ export class TableCheck {
     }
   }
 
-  async #look(): Promise<void> {
+  async #checkTables(): Promise<void> {
     const { signal } = this.#closing;
-    for (const path of (await tablesOf(this.#folder)) ?? []) {
-      const stamp = await stampOf(path);
-      if (stamp === undefined || this.#read.has(stamp)) continue;
-      const beganMs = this.#clock.monotonicMs();
+    for (const path of (await liveTablePaths(this.#folder)) ?? []) {
+      const fingerprint = await fingerprintOf(path);
+      if (fingerprint === undefined || this.#verified.has(fingerprint)) continue;
+      const startMs = this.#clock.monotonicMs();
       // Its own compactions remove tables meanwhile.
-      this.damage = await ifThere(damageAt(path));
+      this.damage = await orMissing(verifyTableFile(path));
       if (this.damage !== undefined) return;
-      this.#read.add(stamp);
-      await pause(this.#clock, restPerTable * (this.#clock.monotonicMs() - beganMs), signal);
+      this.#verified.add(fingerprint);
+      await sleep(this.#clock, pauseFactor * (this.#clock.monotonicMs() - startMs), signal);
       if (signal.aborted) return;
     }
     await this.#write();
   }
 
   async #write(): Promise<void> {
-    const stamps = await Promise.all(((await tablesOf(this.#folder)) ?? []).map(stampOf));
-    const sound = stamps.filter((stamp) => stamp !== undefined && (this.#read.has(stamp) || this.#checked.has(stamp)));
+    const fingerprints = await Promise.all(((await liveTablePaths(this.#folder)) ?? []).map(fingerprintOf));
+    const intact = fingerprints.filter(
+      (fingerprint) =>
+        fingerprint !== undefined && (this.#verified.has(fingerprint) || this.#previouslyVerified.has(fingerprint)),
+    );
     const path = join(this.#folder, "CHECKED");
-    await writeFile(`${path}.new`, sound.join("\n"));
+    await writeFile(`${path}.new`, intact.join("\n"));
     await rename(`${path}.new`, path);
   }
 }
@@ -115,16 +118,16 @@ async function takeChecked(folder: string): Promise<ReadonlySet<string>> {
 }
 
 /** Of which table, how long, and when it was written. */
-async function stampOf(path: string): Promise<string | undefined> {
-  const stats = await ifThere(stat(path, { bigint: true }));
+async function fingerprintOf(path: string): Promise<string | undefined> {
+  const stats = await orMissing(stat(path, { bigint: true }));
   return stats && `${basename(path)} ${stats.size} ${stats.mtimeNs}`;
 }
 
-async function ifThere<T>(looking: Promise<T>): Promise<T | undefined> {
+async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
   try {
-    return await looking;
+    return await result;
   } catch (error) {
-    if (systemCode(error) === "ENOENT") return undefined;
+    if (systemErrorCode(error) === "ENOENT") return undefined;
     throw error;
   }
 }

@@ -10,7 +10,7 @@ import { dirname, resolve } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 
 /** The bytes of a file. @throws {DepositoError} `config-invalid` when it cannot be read. */
-export async function* fileBytes(path: string): AsyncGenerator<Uint8Array> {
+export async function* streamFile(path: string): AsyncGenerator<Uint8Array> {
   try {
     yield* createReadStream(path, { highWaterMark: 1 << 20 }) as AsyncIterable<Buffer>;
   } catch (error) {
@@ -25,16 +25,16 @@ export async function* fileBytes(path: string): AsyncGenerator<Uint8Array> {
  */
 export async function replaceFile<T>(
   path: string,
-  write: (take: (bytes: AsyncIterable<Uint8Array>) => Promise<void>) => Promise<void>,
+  write: (consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>) => Promise<void>,
   check: (bytes: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<{ readonly checked: T; readonly sizeBytes: number }> {
   // As root, a file would take the place of a device, for all programs of the machine.
-  const there = await stat(path).catch(() => undefined);
-  if (there?.isFile() === false)
+  const existing = await stat(path).catch(() => undefined);
+  if (existing?.isFile() === false)
     throw new DepositoError("config-invalid", `${path} is no file, and is not replaced by one: name a file`);
-  const place = there === undefined ? await newPlace(path) : await realpath(path); // a link stays one, as to a disk for backups
+  const destination = existing === undefined ? await resolveNewPath(path) : await realpath(path); // a link stays one, as to a disk for backups
   // Its own, so that a second writer of the same file, even one that is refused, cannot cut it off or remove it.
-  const partial = `${place}.${randomBytes(4).toString("hex")}.partial`;
+  const partial = `${destination}.${randomBytes(4).toString("hex")}.partial`;
   const remove = () => rmSync(partial, { force: true });
   process.on("exit", remove);
   try {
@@ -42,9 +42,9 @@ export async function replaceFile<T>(
     await write(async (bytes) => {
       sizeBytes += await writeDurably(partial, bytes);
     });
-    const checked = await check(fileBytes(partial));
-    await rename(partial, place);
-    await syncFolder(dirname(resolve(place)));
+    const checked = await check(streamFile(partial));
+    await rename(partial, destination);
+    await syncFolder(dirname(resolve(destination)));
     return { checked, sizeBytes };
   } catch (error) {
     remove();
@@ -55,7 +55,7 @@ export async function replaceFile<T>(
 }
 
 /** Where a file that is not there shall be: a link may lead to a disk that is not mounted now. */
-async function newPlace(path: string): Promise<string> {
+async function resolveNewPath(path: string): Promise<string> {
   const target = await readlink(path).catch(() => undefined);
   return target === undefined ? path : resolve(await realpath(dirname(path)), target);
 }
@@ -64,9 +64,9 @@ async function writeDurably(path: string, bytes: AsyncIterable<Uint8Array>): Pro
   const file = await open(path, "wx", 0o600);
   try {
     let sizeBytes = 0;
-    for await (const piece of bytes) {
-      await file.writeFile(piece);
-      sizeBytes += piece.byteLength;
+    for await (const chunk of bytes) {
+      await file.writeFile(chunk);
+      sizeBytes += chunk.byteLength;
     }
     await file.sync();
     return sizeBytes;

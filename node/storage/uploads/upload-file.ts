@@ -1,7 +1,7 @@
 import { crc32 } from "../../base/crc32.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { passing } from "../../base/passing-bytes.ts";
-import { guardStage } from "../blobs/stage-errors.ts";
+import { markTransient } from "../../base/passing-bytes.ts";
+import { guardStaging } from "../blobs/stage-errors.ts";
 import type { StorageDisk } from "../disk.ts";
 import { readFailure } from "../disk-errors.ts";
 import type { FailStop } from "../fail-stop.ts";
@@ -14,10 +14,10 @@ export interface UploadFileOptions {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   /** How much a client sends again at most when the node is killed in the middle of a part. */
-  readonly noteEveryBytes: number;
+  readonly checkpointEveryBytes: number;
 }
 
-const bytesFrom = 2 * slotBytes;
+const dataOffset = 2 * slotBytes;
 const readBytes = 256 * 1024;
 
 /**
@@ -37,8 +37,8 @@ export class UploadFile {
   #writtenBytes: number;
   #crc: number;
   /** The record that is being written; it never rejects, because `failStop` keeps the failure. */
-  #noting: Promise<void> = Promise.resolve();
-  #notedBytes: number;
+  #checkpointing: Promise<void> = Promise.resolve();
+  #checkpointedBytes: number;
 
   private constructor(options: UploadFileOptions, fd: number, { sequence, record }: SlotContent) {
     this.#options = options;
@@ -46,7 +46,7 @@ export class UploadFile {
     this.#sequence = sequence;
     this.#record = record;
     this.#writtenBytes = record.keptBytes;
-    this.#notedBytes = record.keptBytes;
+    this.#checkpointedBytes = record.keptBytes;
     this.#crc = record.crc;
   }
 
@@ -54,15 +54,15 @@ export class UploadFile {
   static async open(options: UploadFileOptions): Promise<UploadFile | undefined> {
     const { disk, path } = options;
     const fd = await disk.open(path, "update");
-    const head = Buffer.alloc(bytesFrom);
+    const head = Buffer.alloc(dataOffset);
     try {
       await disk.read(fd, head, 0);
     } catch (error) {
       disk.close(fd);
       throw error;
     }
-    const [one, other] = [decodeSlot(head.subarray(0, slotBytes)), decodeSlot(head.subarray(slotBytes))];
-    const newest = (one?.sequence ?? -1) > (other?.sequence ?? -1) ? one : other;
+    const [first, second] = [decodeSlot(head.subarray(0, slotBytes)), decodeSlot(head.subarray(slotBytes))];
+    const newest = (first?.sequence ?? -1) > (second?.sequence ?? -1) ? first : second;
     if (newest === undefined) {
       disk.close(fd);
       return undefined;
@@ -73,47 +73,47 @@ export class UploadFile {
     return file;
   }
 
-  /** The newest one that was written: durable, but for one of `noteNowAndThen`. */
+  /** The newest one that was written: durable, but for one of `checkpointIfDue`. */
   get record(): UploadRecord {
     return this.#record;
   }
 
-  /** Appends bytes; `keep` makes them durable. @throws {DepositoError} `not-enough-space`, `storage-failed` */
+  /** Appends bytes; `commit` makes them durable. @throws {DepositoError} `not-enough-space`, `storage-failed` */
   async write(chunk: Uint8Array): Promise<void> {
     const { disk, failStop } = this.#options;
-    await guardStage(failStop, "writing an upload", () =>
-      disk.write(this.#fd, [chunk], bytesFrom + this.#writtenBytes),
+    await guardStaging(failStop, "writing an upload", () =>
+      disk.write(this.#fd, [chunk], dataOffset + this.#writtenBytes),
     );
     this.#crc = crc32(chunk, this.#crc);
     this.#writtenBytes += chunk.length;
   }
 
   /** Drops what was written since the last record. */
-  async forget(): Promise<void> {
-    await this.#noting;
+  async rollBack(): Promise<void> {
+    await this.#checkpointing;
     this.#writtenBytes = this.#record.keptBytes;
     this.#crc = this.#record.crc;
   }
 
   /** Makes all that was written durable, with the changed record. @throws {DepositoError} `storage-failed` */
-  async keep(change: Pick<UploadRecord, "touchedAt"> & Partial<Pick<UploadRecord, "blobIds">>): Promise<void> {
-    await this.#noting;
-    await this.#note({ ...this.#record, ...change, keptBytes: this.#writtenBytes, crc: this.#crc });
+  async commit(change: Pick<UploadRecord, "touchedAt"> & Partial<Pick<UploadRecord, "blobIds">>): Promise<void> {
+    await this.#checkpointing;
+    await this.#writeRecord({ ...this.#record, ...change, keptBytes: this.#writtenBytes, crc: this.#crc });
     await this.#sync();
   }
 
-  /** Writes a record every `noteEveryBytes`, without waiting for it, so that a killed node goes on near where it was. */
-  async noteNowAndThen(): Promise<void> {
-    if (this.#writtenBytes - this.#notedBytes < this.#options.noteEveryBytes) return;
-    await this.#noting; // bounds what is not yet on disk
-    this.#notedBytes = this.#writtenBytes;
+  /** Writes a record every `checkpointEveryBytes`, without waiting for it, so that a killed node goes on near where it was. */
+  async checkpointIfDue(): Promise<void> {
+    if (this.#writtenBytes - this.#checkpointedBytes < this.#options.checkpointEveryBytes) return;
+    await this.#checkpointing; // bounds what is not yet on disk
+    this.#checkpointedBytes = this.#writtenBytes;
     const reached = { ...this.#record, keptBytes: this.#writtenBytes, crc: this.#crc };
-    this.#noting = this.#note(reached).catch(() => undefined);
+    this.#checkpointing = this.#writeRecord(reached).catch(() => undefined);
   }
 
   /** Where the bytes that the record counts lie. A blob may link them, so they are never overwritten. */
   get extent(): FileExtent {
-    return { path: this.#options.path, offsetBytes: bytesFrom, sizeBytes: this.#record.keptBytes };
+    return { path: this.#options.path, offsetBytes: dataOffset, sizeBytes: this.#record.keptBytes };
   }
 
   /** The bytes that the record counts. @throws {DepositoError} `storage-unreadable`; `blob-damaged`, before the last chunk */
@@ -123,23 +123,23 @@ export class UploadFile {
     let crc = 0;
     for (let at = 0; at < keptBytes; ) {
       const chunk = Buffer.allocUnsafeSlow(Math.min(readBytes, keptBytes - at));
-      const length = await disk.read(this.#fd, chunk, bytesFrom + at).catch((cause: unknown) => {
+      const length = await disk.read(this.#fd, chunk, dataOffset + at).catch((cause: unknown) => {
         throw readFailure(path, cause, "blob-damaged");
       });
       crc = crc32(chunk, crc);
       at += chunk.length;
       if (length < chunk.length || (at === keptBytes && crc !== expected))
         throw new DepositoError("blob-damaged", `${path} does not hold what was written`);
-      yield passing(chunk);
+      yield markTransient(chunk);
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#noting;
+    await this.#checkpointing;
     this.#options.disk.close(this.#fd);
   }
 
-  async #note(record: UploadRecord): Promise<void> {
+  async #writeRecord(record: UploadRecord): Promise<void> {
     await this.#sync();
     const slot = encodeSlot(this.#sequence + 1, record);
     const { disk, failStop } = this.#options;

@@ -2,21 +2,21 @@ import { join } from "node:path";
 import { hasCode } from "../../base/errors.ts";
 import { parseUploadId, type UploadId } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
-import { guardStage } from "../blobs/stage-errors.ts";
+import { guardStaging } from "../blobs/stage-errors.ts";
 import { syncDirectory } from "../directories.ts";
 import type { StorageDisk } from "../disk.ts";
-import { readFailure, unreadableAtStart } from "../disk-errors.ts";
+import { readFailure, unreadableAtStartMessage } from "../disk-errors.ts";
 import { FailStop } from "../fail-stop.ts";
 import { layoutOf } from "../layout.ts";
 import { UploadFile } from "./upload-file.ts";
 import type { UploadRecord } from "./upload-record.ts";
 import { encodeSlot, slotBytes } from "./upload-slot.ts";
 
-export interface UploadFilesOptions {
+export interface UploadStoreOptions {
   readonly dataDir: string;
   readonly disk: StorageDisk;
   readonly logger: Logger;
-  readonly noteEveryBytes?: number;
+  readonly checkpointEveryBytes?: number;
 }
 
 /** An upload that was found on opening. */
@@ -33,25 +33,25 @@ export interface FoundUpload {
  *
  * A finished upload is a file without bytes, which has replaced the one with them.
  */
-export class UploadFiles {
-  readonly #options: UploadFilesOptions;
+export class UploadStore {
+  readonly #options: UploadStoreOptions;
   readonly #failStop = new FailStop();
   readonly #path: string;
 
-  private constructor(options: UploadFilesOptions) {
+  private constructor(options: UploadStoreOptions) {
     this.#options = options;
     this.#path = layoutOf(options.dataDir).uploads;
   }
 
   /** Makes the folder where it is missing. @throws {DepositoError} `storage-failed` */
-  static async open(options: UploadFilesOptions): Promise<UploadFiles> {
-    const files = new UploadFiles(options);
+  static async open(options: UploadStoreOptions): Promise<UploadStore> {
+    const store = new UploadStore(options);
     const { disk, dataDir } = options;
-    await files.#failStop.guard("opening the uploads", async () => {
-      await disk.makeDirectory(files.#path);
+    await store.#failStop.guard("opening the uploads", async () => {
+      await disk.makeDirectory(store.#path);
       await syncDirectory(disk, dataDir);
     });
-    return files;
+    return store;
   }
 
   /**
@@ -61,10 +61,10 @@ export class UploadFiles {
   async list(): Promise<readonly FoundUpload[]> {
     const { disk, logger } = this.#options;
     const found: FoundUpload[] = [];
-    const names = await this.#failStop.guard(unreadableAtStart(this.#path), () => disk.names(this.#path));
+    const names = await this.#failStop.guard(unreadableAtStartMessage(this.#path), () => disk.names(this.#path));
     for (const name of names) {
       const uploadId = parseUploadId(name);
-      const record = uploadId && (await this.#look(uploadId));
+      const record = uploadId && (await this.#readRecord(uploadId));
       if (record === "unreadable") logger.warn({ name }, "an upload cannot be read now");
       else if (record !== undefined && uploadId !== undefined) found.push({ uploadId, record });
       else {
@@ -85,11 +85,11 @@ export class UploadFiles {
     const path = this.#pathOf(uploadId);
     const newPath = `${path}.new`;
     try {
-      const fd = await guardStage(this.#failStop, "making an upload", () => disk.create(newPath));
+      const fd = await guardStaging(this.#failStop, "making an upload", () => disk.create(newPath));
       try {
         // Allocates both slots, so that later records always have room. After an end there are none.
         const rest = record.end === undefined ? 2 * slotBytes - slot.length : 0;
-        await guardStage(this.#failStop, "making an upload", () => disk.write(fd, [slot, Buffer.alloc(rest)], 0));
+        await guardStaging(this.#failStop, "making an upload", () => disk.write(fd, [slot, Buffer.alloc(rest)], 0));
         await this.#failStop.guard("syncing an upload", () => disk.syncFile(fd));
       } finally {
         disk.close(fd);
@@ -103,17 +103,17 @@ export class UploadFiles {
 
   /** Undefined when there is none, or it is damaged. Must be disposed of. @throws {DepositoError} `storage-unreadable` */
   async open(uploadId: UploadId): Promise<UploadFile | undefined> {
-    const { disk, noteEveryBytes = 32 * 1024 * 1024 } = this.#options;
+    const { disk, checkpointEveryBytes = 32 * 1024 * 1024 } = this.#options;
     const path = this.#pathOf(uploadId);
     try {
       if ((await disk.sizeAt(path)) === undefined) return undefined;
-      return await UploadFile.open({ path, disk, failStop: this.#failStop, noteEveryBytes });
+      return await UploadFile.open({ path, disk, failStop: this.#failStop, checkpointEveryBytes });
     } catch (error) {
       throw readFailure(path, error, "storage-unreadable");
     }
   }
 
-  async #look(uploadId: UploadId): Promise<UploadRecord | "unreadable" | undefined> {
+  async #readRecord(uploadId: UploadId): Promise<UploadRecord | "unreadable" | undefined> {
     try {
       await using file = await this.open(uploadId);
       return file?.record;
@@ -129,11 +129,11 @@ export class UploadFiles {
   }
 
   /** Opens the folder before the change, because a missing descriptor for the sync would count as a failed disk. */
-  async #changeNames(what: string, change: () => Promise<unknown>): Promise<void> {
+  async #changeNames(operation: string, change: () => Promise<unknown>): Promise<void> {
     const { disk } = this.#options;
-    const directory = await guardStage(this.#failStop, what, () => disk.open(this.#path, "read"));
+    const directory = await guardStaging(this.#failStop, operation, () => disk.open(this.#path, "read"));
     try {
-      await this.#failStop.guard(what, async () => {
+      await this.#failStop.guard(operation, async () => {
         await change();
         await disk.syncDirectory(directory);
       });

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { ClientId, UploadId } from "../../base/ids.ts";
-import type { SecretMark } from "../../catalog/secret-mark.ts";
-import { type UploadFacts, uploadEnd } from "./upload-record.ts";
+import type { SecretFingerprint } from "../../catalog/secret-mark.ts";
+import { type UploadInfo, uploadResult } from "./upload-record.ts";
 
 /** An upload and its client; uploads of other clients are hidden. */
 export interface UploadKey {
@@ -9,18 +9,18 @@ export interface UploadKey {
   readonly uploadId: UploadId;
 }
 
-const whole = z.int().min(0);
+const nonNegativeInt = z.int().min(0);
 /** The state of an upload. */
 const uploadState = z.object({
   uploadId: z.string(),
-  sizeBytes: whole,
+  sizeBytes: nonNegativeInt,
   /** The offset of the next byte to send; all before are durable. It reaches `sizeBytes` only when the file is deposited. */
-  offset: whole,
+  offset: nonNegativeInt,
   metadata: z.string(),
   /** By the wall clock of its node; each part extends it. */
   expiresAt: z.number(),
   /** Undefined while bytes are awaited, even if only the last one. */
-  end: uploadEnd.optional(),
+  end: uploadResult.optional(),
 });
 export type UploadState = Readonly<z.output<typeof uploadState>>;
 
@@ -46,20 +46,20 @@ export interface UploadPart {
   readonly checksum: PartChecksum | undefined;
   readonly bytes: AsyncIterable<Uint8Array>;
   /** Aborted when the client leaves after it has sent everything; left out: it stays. */
-  readonly left?: AbortSignal | undefined;
+  readonly signal?: AbortSignal | undefined;
   /** The secret that came with it; see `Asked`. */
-  readonly provenBy?: SecretMark | undefined;
+  readonly provenBy?: SecretFingerprint | undefined;
 }
 
 /** The uploads that one node keeps, as every node's door uses them. */
 export interface UploadHolder {
   /**
-   * Begins an upload here. An empty file is deposited at once, unless the client has `left`.
+   * Begins an upload here. An empty file is deposited at once, unless the client has `signal`.
    * @throws {DepositoError} `not-enough-space`; `too-many-requests`: the client has too many; `invalid-header`: its terms are too long.
    */
-  create(facts: UploadFacts, left?: AbortSignal, provenBy?: SecretMark): Promise<UploadState>;
+  create(info: UploadInfo, signal?: AbortSignal, provenBy?: SecretFingerprint): Promise<UploadState>;
   /** @throws {DepositoError} `upload-not-found` */
-  look(key: UploadKey): Promise<UploadState>;
+  status(key: UploadKey): Promise<UploadState>;
   /**
    * Appends a part. With the last byte the file is deposited, and this resolves when that is decided, with the result
    * in `end`. After a refusal that may pass, or when all clients that waited have left, the last byte is awaited again.

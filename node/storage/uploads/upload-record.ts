@@ -1,26 +1,26 @@
 import { z } from "zod";
 import type { ErrorCode } from "../../base/errors.ts";
 import { type ClientId, parseBlobId, parseClientId, parseSha256 } from "../../base/ids.ts";
-import { parsed } from "../../base/parsed.ts";
+import { idSchema } from "../../base/parsed.ts";
 import type { FileAttributes } from "../../catalog/attributes.ts";
 import { parseFileName } from "../../catalog/names.ts";
 import type { Preconditions } from "../../catalog/types.ts";
 
-const whole = z.int().min(0);
+const nonNegativeInt = z.int().min(0);
 const match = z.union([
   z.object({ type: z.literal("any") }),
   z.object({ type: z.literal("tags"), tags: z.array(z.string()) }),
 ]);
-const sha256 = parsed(parseSha256);
+const sha256 = idSchema(parseSha256);
 
 /** What a client declared when it began an upload in parts. */
-export const uploadFacts = z.object({
+export const uploadInfo = z.object({
   /** Of the key that began it, which alone sees it. */
-  clientId: parsed(parseClientId),
+  clientId: idSchema(parseClientId),
   /** Whose files it counts among, where that is a further key of a client. */
-  owner: parsed(parseClientId).optional(),
+  owner: idSchema(parseClientId).optional(),
   name: z.string().transform(parseFileName),
-  sizeBytes: whole,
+  sizeBytes: nonNegativeInt,
   sha256: sha256.optional(),
   contentType: z.string().optional(),
   replicas: z.int().optional(),
@@ -40,37 +40,37 @@ export const uploadFacts = z.object({
   /** As the client sent it; returned when the upload is asked for. */
   metadata: z.string(),
 });
-export type UploadFacts = Readonly<z.output<typeof uploadFacts>>;
+export type UploadInfo = Readonly<z.output<typeof uploadInfo>>;
 
-export function ownerOf({ clientId, owner = clientId }: Pick<UploadFacts, "clientId" | "owner">): ClientId {
+export function ownerOf({ clientId, owner = clientId }: Pick<UploadInfo, "clientId" | "owner">): ClientId {
   return owner;
 }
 
 /** How an upload ended. `refused` has the code and the message of the error that the deposit ended with. */
-export const uploadEnd = z.discriminatedUnion("type", [
+export const uploadResult = z.discriminatedUnion("type", [
   z.object({
     type: z.literal("deposited"),
     outcome: z.enum(["created", "replaced", "replicas-changed", "unchanged"]),
-    version: whole,
+    version: nonNegativeInt,
     sha256,
   }),
   z.object({ type: z.literal("refused"), code: z.string().transform((code) => code as ErrorCode), detail: z.string() }),
 ]);
-export type UploadEnd = Readonly<z.output<typeof uploadEnd>>;
+export type UploadResult = Readonly<z.output<typeof uploadResult>>;
 
 /** Everything about an upload except its bytes. */
 export const uploadRecord = z.object({
-  facts: uploadFacts,
+  facts: uploadInfo,
   /** The number of durable bytes; never all, because the last one is only stored by the deposit. */
-  keptBytes: whole,
+  keptBytes: nonNegativeInt,
   /** CRC32 of these. */
-  crc: whole,
+  crc: nonNegativeInt,
   /** When the last part or the upload ended; for people. */
   touchedAt: z.number(),
   /** The idle time when this was written, counted while its node runs; undefined: none. */
   idleMs: z.number().min(0).optional(),
   /** The blob ids of all attempts to deposit it. One may be in the catalog although the answer was lost. */
-  blobIds: z.array(parsed(parseBlobId)).readonly(),
-  end: uploadEnd.optional(),
+  blobIds: z.array(idSchema(parseBlobId)).readonly(),
+  end: uploadResult.optional(),
 });
 export type UploadRecord = Readonly<z.output<typeof uploadRecord>>;

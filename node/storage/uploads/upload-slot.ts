@@ -4,7 +4,7 @@ import { type UploadRecord, uploadRecord } from "./upload-record.ts";
 
 export const slotBytes = 16 * 1024;
 /** The limit for the client's terms as JSON; the rest of a slot is for the state. */
-export const maxFactsBytes = 12 * 1024;
+export const maxInfoBytes = 12 * 1024;
 const headerBytes = 20;
 const magic = 0x44_50_55_31; // "DPU1"
 

@@ -2,16 +2,16 @@ import type { Clock } from "../../base/clock.ts";
 import type { BlobId, Staged } from "../../base/ids.ts";
 
 /** Of what took less, other nodes make theirs before the garbage collection begins to ask. */
-const leastMs = 60_000;
+const minTrackedMs = 60_000;
 /** Other nodes may take so many times as long for their copy of the same bytes. */
-const patience = 8;
-const longestMs = 24 * 3_600_000;
+const waitFactor = 8;
+const maxWaitMs = 24 * 3_600_000;
 
 /**
  * Copies that no command names yet, because their deposit waits until other nodes have made theirs: of hundreds of gigabytes that takes
  * hours. The fence of the garbage collection stays below them.
  */
-export class AwaitedCopies {
+export class UncommittedCopies {
   readonly #clock: Clock;
   readonly #copies = new Map<BlobId, { readonly staged: Staged; readonly untilMs: number }>();
 
@@ -19,9 +19,9 @@ export class AwaitedCopies {
     this.#clock = clock;
   }
 
-  made(blobId: BlobId, staged: Staged, tookMs: number): void {
-    if (tookMs < leastMs) return;
-    const untilMs = this.#clock.monotonicMs() + Math.min(patience * tookMs, longestMs);
+  add(blobId: BlobId, staged: Staged, durationMs: number): void {
+    if (durationMs < minTrackedMs) return;
+    const untilMs = this.#clock.monotonicMs() + Math.min(waitFactor * durationMs, maxWaitMs);
     this.#copies.set(blobId, { staged, untilMs });
   }
 
@@ -30,10 +30,10 @@ export class AwaitedCopies {
   }
 
   /** The lowest number of them; those that a row names by now are left out from then on. */
-  lowest(isNamed: (blobId: BlobId) => boolean): Staged | undefined {
+  lowestStaged(isReferenced: (blobId: BlobId) => boolean): Staged | undefined {
     let lowest: Staged | undefined;
     for (const [blobId, { staged, untilMs }] of this.#copies) {
-      if (untilMs <= this.#clock.monotonicMs() || isNamed(blobId)) this.#copies.delete(blobId);
+      if (untilMs <= this.#clock.monotonicMs() || isReferenced(blobId)) this.#copies.delete(blobId);
       else if (lowest === undefined || staged < lowest) lowest = staged;
     }
     return lowest;

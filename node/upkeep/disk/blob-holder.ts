@@ -1,28 +1,28 @@
 import { createHash } from "node:crypto";
-import { pause } from "../../base/aborting.ts";
-import { sizeOfAll } from "../../base/chunks.ts";
+import { sleep } from "../../base/aborting.ts";
+import { totalLength } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { hashBeside, hashHere } from "../../base/hash-thread.ts";
+import { hashInline, hashInWorker } from "../../base/hash-thread.ts";
 import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { PeerClient } from "../../peers/types.ts";
-import type { ChunkBuffers } from "../../storage/blobs/chunk-buffers.ts";
+import type { ReadBufferPool } from "../../storage/blobs/chunk-buffers.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/holder.ts";
 import type {
   BlobReader,
   BlobStore,
   BlobWriter,
-  Collected,
+  CollectResult,
   FileExtent,
   SmallBlob,
   StoreResult,
 } from "../../storage/types.ts";
-import type { OwnDisk } from "../types.ts";
-import { AwaitedCopies } from "./awaited-copies.ts";
-import { SmallPulls } from "./small-pulls.ts";
+import type { LocalDisk } from "../types.ts";
+import { UncommittedCopies } from "./awaited-copies.ts";
+import { PullBatcher } from "./small-pulls.ts";
 import { type Reservation, SpaceBudget } from "./space-budget.ts";
 
 export interface BlobHolderOptions {
@@ -39,29 +39,29 @@ export interface BlobHolderOptions {
 }
 
 /** What is pulled and has no more bytes than this is read, held in memory and stored together with others: a call each costs more. */
-const maxWholeBytes = 2 * 1024 * 1024;
+const maxBufferedBytes = 2 * 1024 * 1024;
 const maxWaitingBytes = 64 * 1024 * 1024;
 /** A node that is started again is back before. */
-const longestWaitMs = 60_000;
+const maxReconnectWaitMs = 60_000;
 const retryMs = 500;
 
 /** This node's disk behind the low-water mark: blobs in by stream, in groups or from a peer; verified bytes out. */
-export class BlobHolder implements OwnDisk {
+export class BlobHolder implements LocalDisk {
   readonly #options: BlobHolderOptions;
   readonly #budget: SpaceBudget;
   /** Of small blobs that wait for the disk. */
   #waitingBytes = 0;
-  readonly #smallPulls: SmallPulls;
-  readonly #awaited: AwaitedCopies;
+  readonly #pullBatcher: PullBatcher;
+  readonly #uncommitted: UncommittedCopies;
   readonly #pulls = new Map<BlobId, Promise<Staged>>();
   readonly #closing = new AbortController();
 
   constructor(options: BlobHolderOptions) {
     this.#options = options;
     this.#budget = new SpaceBudget(options);
-    this.#awaited = new AwaitedCopies(options.clock);
-    this.#smallPulls = new SmallPulls({
-      held: (facts) => this.#heldWhole(facts),
+    this.#uncommitted = new UncommittedCopies(options.clock);
+    this.#pullBatcher = new PullBatcher({
+      findLocal: (info) => this.#findIntactCopy(info),
       read: (from, blobs) => options.peers.readBlobs(from, blobs, this.#closing.signal),
       store: (blobs) => this.storeSmall(blobs),
     });
@@ -75,9 +75,9 @@ export class BlobHolder implements OwnDisk {
   ): Promise<BlobSink> {
     const reservation = this.#budget.reserve(expectedBytes);
     try {
-      const linking = spool && hasChecksum ? await this.#stageOver(blobId, spool) : undefined;
-      const writer = linking ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
-      return this.#sink(writer, reservation);
+      const linkedWriter = spool && hasChecksum ? await this.#stageFromSpool(blobId, spool) : undefined;
+      const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
+      return this.#createSink(writer, reservation);
     } catch (error) {
       reservation.release();
       throw error;
@@ -88,9 +88,9 @@ export class BlobHolder implements OwnDisk {
     // Nothing is set aside: only a part that cannot be linked takes space.
     const reservation = this.#budget.reserve(undefined);
     const writer = await this.#options.blobs.stageLinked(blobId);
-    const sink = this.#sink(writer, reservation);
-    const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxWholeBytes;
-    const hash = hashes ? (isLarge ? hashBeside() : hashHere()) : undefined;
+    const sink = this.#createSink(writer, reservation);
+    const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxBufferedBytes;
+    const hash = hashes ? (isLarge ? hashInWorker() : hashInline()) : undefined;
     const onChunk = async (chunk: Uint8Array, isCopied: boolean) => {
       signal.throwIfAborted();
       this.#requireOpen();
@@ -129,7 +129,7 @@ export class BlobHolder implements OwnDisk {
   async read(
     blobId: BlobId,
     range: { readonly start: number; readonly end: number },
-    buffers?: ChunkBuffers,
+    buffers?: ReadBufferPool,
   ): Promise<AsyncIterable<Uint8Array>> {
     const reader = await this.#options.blobs.open(blobId);
     try {
@@ -140,23 +140,23 @@ export class BlobHolder implements OwnDisk {
     }
   }
 
-  pull(from: NodeId, facts: BlobFacts, onBytes?: (bytes: number) => void): Promise<Staged> {
-    const underWay = this.#pulls.get(facts.blobId);
-    if (underWay !== undefined) return underWay;
-    const pull = this.#pull(from, facts, onBytes).finally(() => this.#pulls.delete(facts.blobId));
-    this.#pulls.set(facts.blobId, pull);
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+    const inFlight = this.#pulls.get(info.blobId);
+    if (inFlight !== undefined) return inFlight;
+    const pull = this.#pull(from, info, onBytes).finally(() => this.#pulls.delete(info.blobId));
+    this.#pulls.set(info.blobId, pull);
     return pull;
   }
 
-  async copy(source: BlobId, facts: BlobFacts): Promise<Staged> {
-    const read = () => this.read(source, { start: 0, end: facts.sizeBytes });
-    if (facts.sizeBytes > maxWholeBytes) return await this.#keep(facts, read);
+  async copy(source: BlobId, info: BlobInfo): Promise<Staged> {
+    const read = () => this.read(source, { start: 0, end: info.sizeBytes });
+    if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read);
     const bytes = Buffer.concat(await Array.fromAsync(await read()));
-    const [stored] = await this.storeSmall([{ facts, bytes }]);
+    const [stored] = await this.storeSmall([{ info, bytes }]);
     if (stored !== undefined && !("failed" in stored)) return stored.staged;
     throw new DepositoError(
       "digest-mismatch",
-      `blob ${source} has other bytes than its copy ${facts.blobId} is to have`,
+      `blob ${source} has other bytes than its copy ${info.blobId} is to have`,
     );
   }
 
@@ -165,18 +165,18 @@ export class BlobHolder implements OwnDisk {
   }
 
   awayIds(): AsyncIterable<readonly BlobId[]> {
-    return this.#options.blobs.awayIds();
+    return this.#options.blobs.missingIds();
   }
 
   get lastStaged(): Staged {
     return this.#options.blobs.lastStaged;
   }
 
-  lowestAwaited(isNamed: (blobId: BlobId) => boolean): Staged | undefined {
-    return this.#awaited.lowest(isNamed);
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): Staged | undefined {
+    return this.#uncommitted.lowestStaged(isReferenced);
   }
 
-  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<Collected> {
+  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<CollectResult> {
     return this.#options.blobs.collect(blobIds, upTo);
   }
 
@@ -185,7 +185,7 @@ export class BlobHolder implements OwnDisk {
   }
 
   discard(blobIds: readonly BlobId[]): Promise<void> {
-    this.#awaited.discard(blobIds);
+    this.#uncommitted.discard(blobIds);
     return this.#options.blobs.remove(blobIds);
   }
 
@@ -196,7 +196,7 @@ export class BlobHolder implements OwnDisk {
   }
 
   /** Undefined where the spool is better copied into a segment, or cannot be linked. */
-  async #stageOver(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
+  async #stageFromSpool(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
     const { blobs } = this.#options;
     if (spool.sizeBytes <= blobs.smallBytes) return undefined;
     const writer = await blobs.stageLinked(blobId);
@@ -205,22 +205,22 @@ export class BlobHolder implements OwnDisk {
     return undefined;
   }
 
-  #sink(writer: BlobWriter, reservation: Reservation): BlobSink {
+  #createSink(writer: BlobWriter, reservation: Reservation): BlobSink {
     const { clock } = this.#options;
-    const beganMs = clock.monotonicMs();
+    const startedMs = clock.monotonicMs();
     return {
       node: this.#options.self,
       write: async (chunks) => {
-        const sizeBytes = sizeOfAll(chunks);
+        const sizeBytes = totalLength(chunks);
         if (sizeBytes === 0) return;
         reservation.take(sizeBytes);
         for (const chunk of chunks) await writer.write(chunk);
       },
-      commit: async (facts, checksum) => {
-        invariant(facts.blobId === writer.blobId, () => `${facts.blobId} committed into the sink of ${writer.blobId}`);
+      commit: async (info, checksum) => {
+        invariant(info.blobId === writer.blobId, () => `${info.blobId} committed into the sink of ${writer.blobId}`);
         try {
-          const { staged } = await writer.commit(facts, checksum);
-          this.#awaited.made(facts.blobId, staged, clock.monotonicMs() - beganMs);
+          const { staged } = await writer.commit(info, checksum);
+          this.#uncommitted.add(info.blobId, staged, clock.monotonicMs() - startedMs);
           return staged;
         } finally {
           reservation.release();
@@ -233,16 +233,16 @@ export class BlobHolder implements OwnDisk {
     };
   }
 
-  async #pull(from: NodeId, facts: BlobFacts, onBytes?: (bytes: number) => void): Promise<Staged> {
-    const isOwn = from === this.#options.self;
-    if (facts.sizeBytes <= maxWholeBytes && !isOwn) return await this.#smallPulls.pull(from, facts);
-    const held = await this.#heldWhole(facts);
-    if (held !== undefined) return held;
-    if (isOwn) return await this.#storeAnew(facts, onBytes);
+  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+    const isLocal = from === this.#options.self;
+    if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info);
+    const existing = await this.#findIntactCopy(info);
+    if (existing !== undefined) return existing;
+    if (isLocal) return await this.#rewriteLocalCopy(info, onBytes);
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#closing.signal]);
     try {
-      return await this.#keep(facts, async () => this.#readFrom(from, facts, signal), onBytes);
+      return await this.#storeStream(info, async () => this.#readFrom(from, info, signal), onBytes);
     } catch (error) {
       stop.abort();
       throw error;
@@ -250,33 +250,33 @@ export class BlobHolder implements OwnDisk {
   }
 
   /** Right bytes get another number where they lie behind the fence, and a new header and checksums where only those have rotted. */
-  async #storeAnew(facts: BlobFacts, onBytes?: (bytes: number) => void): Promise<Staged> {
+  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
     try {
-      return await this.#keep(facts, async () => this.#unchecked(facts), onBytes);
+      return await this.#storeStream(info, async () => this.#readUnverified(info), onBytes);
     } catch (error) {
       if (!hasCode(error, "digest-mismatch") && !hasCode(error, "size-mismatch")) throw error;
-      throw new DepositoError("blob-damaged", `blob ${facts.blobId}: its bytes are wrong`, { cause: error });
+      throw new DepositoError("blob-damaged", `blob ${info.blobId}: its bytes are wrong`, { cause: error });
     }
   }
 
-  async *#unchecked({ blobId, sizeBytes }: BlobFacts): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let at = 0; at < sizeBytes; at += maxWholeBytes)
-      yield await this.#options.blobs.unchecked(blobId, at, Math.min(maxWholeBytes, sizeBytes - at));
+  async *#readUnverified({ blobId, sizeBytes }: BlobInfo): AsyncGenerator<Uint8Array, void, undefined> {
+    for (let offset = 0; offset < sizeBytes; offset += maxBufferedBytes)
+      yield await this.#options.blobs.readUnverified(blobId, offset, Math.min(maxBufferedBytes, sizeBytes - offset));
   }
 
-  async #keep(
-    facts: BlobFacts,
+  async #storeStream(
+    info: BlobInfo,
     read: () => Promise<AsyncIterable<Uint8Array>>,
     onBytes?: (bytes: number) => void,
   ): Promise<Staged> {
-    const sink = await this.openSink(facts.blobId, facts.sizeBytes);
+    const sink = await this.openSink(info.blobId, info.sizeBytes);
     try {
       for await (const chunk of await read()) {
         this.#requireOpen();
         onBytes?.(chunk.length);
         await sink.write([chunk]);
       }
-      return await sink.commit(facts);
+      return await sink.commit(info);
     } catch (error) {
       await sink.abort();
       throw error;
@@ -289,25 +289,25 @@ export class BlobHolder implements OwnDisk {
    */
   async *#readFrom(
     from: NodeId,
-    { blobId, sizeBytes: end }: BlobFacts,
+    { blobId, sizeBytes: end }: BlobInfo,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { peers, clock } = this.#options;
-    const beganMs = clock.monotonicMs();
-    for (let at = 0, brokeMs = beganMs; ; ) {
-      const start = at;
+    const startedMs = clock.monotonicMs();
+    for (let offset = 0, disconnectedMs = startedMs; ; ) {
+      const start = offset;
       try {
         for await (const chunk of await peers.readBlob(from, blobId, { start, end }, signal)) {
-          at += chunk.length;
+          offset += chunk.length;
           yield chunk;
         }
         return;
       } catch (error) {
         if (signal.aborted || !hasCode(error, "peer-unreachable")) throw error;
         const nowMs = clock.monotonicMs();
-        if (at > start) brokeMs = nowMs;
-        else if (nowMs - brokeMs >= Math.min(brokeMs - beganMs, longestWaitMs)) throw error;
-        else await pause(clock, retryMs, signal);
+        if (offset > start) disconnectedMs = nowMs;
+        else if (nowMs - disconnectedMs >= Math.min(disconnectedMs - startedMs, maxReconnectWaitMs)) throw error;
+        else await sleep(clock, retryMs, signal);
       }
     }
   }
@@ -316,17 +316,17 @@ export class BlobHolder implements OwnDisk {
    * The staged number of the blob if every byte of it is here, and the number can still be named. Its bytes are read, not
    * only its header: a pull is asked for when a replica was found damaged, and the damaged one still stands in its place.
    */
-  async #heldWhole(facts: BlobFacts): Promise<Staged | undefined> {
+  async #findIntactCopy(info: BlobInfo): Promise<Staged | undefined> {
     let reader: BlobReader;
     try {
-      reader = await this.#options.blobs.open(facts.blobId);
+      reader = await this.#options.blobs.open(info.blobId);
     } catch (error) {
-      return this.#notHeld(facts, error);
+      return this.#handleUnreadable(info, error);
     }
     const { sizeBytes, sha256, staged } = reader.blob;
     // What lies behind the fence may be deleted at any moment; a new copy takes its place under a new number.
     const isCollected = staged <= this.#options.collectionFence();
-    if (isCollected || sizeBytes !== facts.sizeBytes || sha256 !== facts.sha256) {
+    if (isCollected || sizeBytes !== info.sizeBytes || sha256 !== info.sha256) {
       await reader.close();
       return undefined;
     }
@@ -338,15 +338,15 @@ export class BlobHolder implements OwnDisk {
       }
       if (digest.digest("hex") !== sha256) return undefined;
       // Another request may be storing it right now: it can be read before it is durable.
-      await this.#options.blobs.settled(facts.blobId);
-      return (await this.#isStillHere(facts.blobId, staged)) ? staged : undefined;
+      await this.#options.blobs.ensureDurable(info.blobId);
+      return (await this.#isStillStored(info.blobId, staged)) ? staged : undefined;
     } catch (error) {
-      return this.#notHeld(facts, error);
+      return this.#handleUnreadable(info, error);
     }
   }
 
   /** What is deleted, or replaced, can be read to its end by who has opened it before. @throws as `BlobStore.open` */
-  async #isStillHere(blobId: BlobId, staged: Staged): Promise<boolean> {
+  async #isStillStored(blobId: BlobId, staged: Staged): Promise<boolean> {
     const reader = await this.#options.blobs.open(blobId);
     await reader.close();
     return reader.blob.staged === staged;
@@ -356,9 +356,9 @@ export class BlobHolder implements OwnDisk {
     if (this.#closing.signal.aborted) throw new DepositoError("upload-aborted", "this node is closing");
   }
 
-  #notHeld(facts: BlobFacts, error: unknown): undefined {
+  #handleUnreadable(info: BlobInfo, error: unknown): undefined {
     if (hasCode(error, "blob-not-found")) return;
     if (!hasCode(error, "blob-damaged") && !hasCode(error, "storage-unreadable")) throw error;
-    this.#options.logger.warn({ blobId: facts.blobId, why: error.code }, "a replica that cannot be read is replaced");
+    this.#options.logger.warn({ blobId: info.blobId, why: error.code }, "a replica that cannot be read is replaced");
   }
 }

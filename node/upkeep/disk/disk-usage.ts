@@ -8,9 +8,9 @@ import type { BlobStore } from "../../storage/types.ts";
  * does not lie there, only when the disk has been counted.
  */
 export function diskUsage(
-  blobs: Pick<BlobStore, "isCounted" | "mayHoldMore" | "usage">,
+  blobs: Pick<BlobStore, "isCounted" | "hasUnknownBlobs" | "usage">,
   replicas: NodeTotals = noNodeTotals,
 ): Pick<NodeStatus, "files" | "bytes" | "isCounted"> {
   const { files, bytes } = blobs.isCounted ? blobs.usage() : { files: replicas.present, bytes: replicas.bytes };
-  return { files, bytes, isCounted: blobs.isCounted && !blobs.mayHoldMore };
+  return { files, bytes, isCounted: blobs.isCounted && !blobs.hasUnknownBlobs };
 }

@@ -1,13 +1,13 @@
-import { type Clock, untilBeat } from "../../base/clock.ts";
+import { alignedDelay, type Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/logger.ts";
 import { type Metrics, meterOf } from "../../base/metrics.ts";
 import type { StorageDisk } from "../../storage/disk.ts";
-import { isRoomShort } from "./room.ts";
+import { isLowOnSpace } from "./room.ts";
 
-export interface FreeSpaceOptions {
+export interface FreeSpaceMonitorOptions {
   /** Folders that may lie on file systems of their own, by the names that `/metrics` gives them. */
   readonly folders: Readonly<Record<string, string>>;
-  readonly disk: Pick<StorageDisk, "room">;
+  readonly disk: Pick<StorageDisk, "space">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
@@ -27,44 +27,44 @@ interface Volume {
 }
 
 const refreshMs = 1000;
-/** While there is plenty of room, and it changes by less than `steadyShare` from one measurement to the next. */
+/** While there is plenty of room, and it changes by less than `steadyRatio` from one measurement to the next. */
 const steadyRefreshMs = 5000;
-const steadyShare = 0.001;
+const steadyRatio = 0.001;
 
 /** How much room a node has where it has least, measured in the background: each second while that changes or is short. */
-export class FreeSpace {
-  readonly #options: FreeSpaceOptions;
+export class FreeSpaceMonitor {
+  readonly #options: FreeSpaceMonitorOptions;
   #volumes: readonly Volume[];
   /** Folders whose room is short, which was logged. */
-  readonly #short = new Set<string>();
+  readonly #lowFolders = new Set<string>();
   #cancelRefresh: () => void = () => undefined;
   #usedBytes: number | undefined;
   #closed = false;
 
-  private constructor(options: FreeSpaceOptions, volumes: readonly Volume[]) {
+  private constructor(options: FreeSpaceMonitorOptions, volumes: readonly Volume[]) {
     this.#options = options;
     this.#volumes = volumes;
-    const { showEach } = meterOf(options.metrics);
-    const each = (bytesOf: (volume: Volume) => number) => () =>
+    const { labeledGauge } = meterOf(options.metrics);
+    const perVolume = (bytesOf: (volume: Volume) => number) => () =>
       this.#volumes.map((volume) => [{ folder: volume.folder }, bytesOf(volume)] as const);
-    showEach(
+    labeledGauge(
       "deposito_disk_free_bytes",
       "What this node may still write on the file system of each folder",
       ["folder"],
-      each(({ freeBytes }) => freeBytes),
+      perVolume(({ freeBytes }) => freeBytes),
     );
-    showEach(
+    labeledGauge(
       "deposito_disk_total_bytes",
       "What the file system of each folder has in all",
       ["folder"],
-      each(({ totalBytes }) => totalBytes),
+      perVolume(({ totalBytes }) => totalBytes),
     );
-    this.#warn();
+    this.#warnIfLow();
   }
 
   /** Measures once before it resolves. */
-  static async open(options: FreeSpaceOptions): Promise<FreeSpace> {
-    const space = new FreeSpace(options, await measured(options));
+  static async open(options: FreeSpaceMonitorOptions): Promise<FreeSpaceMonitor> {
+    const space = new FreeSpaceMonitor(options, await measureVolumes(options));
     space.#refreshLater(refreshMs);
     return space;
   }
@@ -82,7 +82,7 @@ export class FreeSpace {
   #refreshLater(delayMs: number): void {
     if (this.#closed) return;
     const { clock } = this.#options;
-    this.#cancelRefresh = clock.after(untilBeat(clock, delayMs), () => void this.#refresh());
+    this.#cancelRefresh = clock.after(alignedDelay(clock, delayMs), () => void this.#refresh());
   }
 
   async #refresh(): Promise<void> {
@@ -91,13 +91,13 @@ export class FreeSpace {
     this.#usedBytes = usedBytes();
     let isSteady = false;
     try {
-      this.#volumes = await measured(this.#options);
-      this.#warn();
+      this.#volumes = await measureVolumes(this.#options);
+      this.#warnIfLow();
       if (!this.#closed) onMeasured(this.bytes());
       isSteady =
-        this.#short.size === 0 &&
+        this.#lowFolders.size === 0 &&
         this.#usedBytes === usedBefore &&
-        Math.abs(this.bytes() - freeBefore) < steadyShare * freeBefore;
+        Math.abs(this.bytes() - freeBefore) < steadyRatio * freeBefore;
     } catch (error) {
       // The last value stands: to invent another would refuse deposits, or fill the disk.
       logger.warn({ folders, error: String(error) }, "the free space could not be measured");
@@ -106,14 +106,14 @@ export class FreeSpace {
   }
 
   /** Once for each folder, until it has got well clear of the mark. */
-  #warn(): void {
+  #warnIfLow(): void {
     const { logger, minFreeBytes, usedBytes } = this.#options;
     for (const { folder, path, freeBytes, totalBytes } of this.#volumes) {
-      const isShort = (bytes: number) => isRoomShort({ freeBytes: bytes, usedBytes: usedBytes() }, { minFreeBytes });
-      if (this.#short.has(folder)) {
-        if (!isShort(0.9 * freeBytes)) this.#short.delete(folder);
-      } else if (isShort(freeBytes)) {
-        this.#short.add(folder);
+      const isLow = (bytes: number) => isLowOnSpace({ freeBytes: bytes, usedBytes: usedBytes() }, { minFreeBytes });
+      if (this.#lowFolders.has(folder)) {
+        if (!isLow(0.9 * freeBytes)) this.#lowFolders.delete(folder);
+      } else if (isLow(freeBytes)) {
+        this.#lowFolders.add(folder);
         logger.warn(
           { path, freeBytes, totalBytes, minFreeBytes },
           "the disk is nearly full: make room, or add a node; at `minFreeBytes` this node takes no more files",
@@ -123,10 +123,13 @@ export class FreeSpace {
   }
 }
 
-function measured({ folders, disk }: Pick<FreeSpaceOptions, "folders" | "disk">): Promise<readonly Volume[]> {
+function measureVolumes({
+  folders,
+  disk,
+}: Pick<FreeSpaceMonitorOptions, "folders" | "disk">): Promise<readonly Volume[]> {
   return Promise.all(
     Object.entries(folders).map(async ([folder, path]) => {
-      return { folder, path, ...(await disk.room(path)) };
+      return { folder, path, ...(await disk.space(path)) };
     }),
   );
 }

@@ -1,32 +1,32 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import { type BlobRead, maxBlobsPerRead } from "../../peers/types.ts";
 import { inParallel } from "../../storage/blobs/parallel.ts";
 import type { SmallBlob, StoreResult } from "../../storage/types.ts";
 
-export interface SmallPullsOptions {
+export interface PullBatcherOptions {
   /** The number of the blob if all of it is here already. */
-  readonly held: (facts: BlobFacts) => Promise<Staged | undefined>;
-  readonly read: (from: NodeId, blobs: readonly BlobFacts[]) => AsyncIterable<BlobRead>;
+  readonly findLocal: (info: BlobInfo) => Promise<Staged | undefined>;
+  readonly read: (from: NodeId, blobs: readonly BlobInfo[]) => AsyncIterable<BlobRead>;
   readonly store: (blobs: readonly SmallBlob[]) => Promise<readonly StoreResult[]>;
 }
 
-interface Waiting {
-  readonly facts: BlobFacts;
+interface Waiter {
+  readonly info: BlobInfo;
   readonly resolve: (staged: Staged) => void;
   readonly reject: (error: unknown) => void;
 }
-interface Source {
-  waiting: Waiting[];
-  batchesUnderWay: number;
+interface SourceQueue {
+  waiting: Waiter[];
+  batchesInFlight: number;
 }
 
 const maxBatchBytes = 4 * 1024 * 1024;
 /** One is stored while the next is read. */
 const maxBatchesPerSource = 2;
-const looksAtOnce = 8;
+const checkConcurrency = 8;
 
 /**
  * Small blobs from peers, many in one call: while batches of a peer are under way, the next one gathers.
@@ -35,66 +35,66 @@ const looksAtOnce = 8;
  *   pull ─┼─► waiting, by source ─┤                                   ▲   its own failure
  *   pull ─┘                       └─ one read ──► one call of `store` ┘
  */
-export class SmallPulls {
-  readonly #options: SmallPullsOptions;
-  readonly #sources = new Map<NodeId, Source>();
+export class PullBatcher {
+  readonly #options: PullBatcherOptions;
+  readonly #sources = new Map<NodeId, SourceQueue>();
 
-  constructor(options: SmallPullsOptions) {
+  constructor(options: PullBatcherOptions) {
     this.#options = options;
   }
 
   /** Resolves once the blob is durable here. @throws {DepositoError} what reading and storing throw, `digest-mismatch` */
-  pull(from: NodeId, facts: BlobFacts): Promise<Staged> {
-    const source = this.#source(from);
+  pull(from: NodeId, info: BlobInfo): Promise<Staged> {
+    const source = this.#sourceFor(from);
     return new Promise((resolve, reject) => {
-      source.waiting.push({ facts, resolve, reject });
+      source.waiting.push({ info, resolve, reject });
       // Pulls of the same moment travel together.
-      if (source.waiting.length === 1) queueMicrotask(() => this.#begin(from, source));
+      if (source.waiting.length === 1) queueMicrotask(() => this.#startBatches(from, source));
     });
   }
 
-  #source(from: NodeId): Source {
+  #sourceFor(from: NodeId): SourceQueue {
     let source = this.#sources.get(from);
-    if (source === undefined) this.#sources.set(from, (source = { waiting: [], batchesUnderWay: 0 }));
+    if (source === undefined) this.#sources.set(from, (source = { waiting: [], batchesInFlight: 0 }));
     return source;
   }
 
-  #begin(from: NodeId, source: Source): void {
-    while (source.waiting.length > 0 && source.batchesUnderWay < maxBatchesPerSource) {
+  #startBatches(from: NodeId, source: SourceQueue): void {
+    while (source.waiting.length > 0 && source.batchesInFlight < maxBatchesPerSource) {
       const batch = this.#takeBatch(source);
-      source.batchesUnderWay += 1;
+      source.batchesInFlight += 1;
       void this.#pull(from, source, batch).finally(() => {
-        source.batchesUnderWay -= 1;
-        this.#begin(from, source);
+        source.batchesInFlight -= 1;
+        this.#startBatches(from, source);
       });
     }
   }
 
-  #takeBatch(source: Source): readonly Waiting[] {
+  #takeBatch(source: SourceQueue): readonly Waiter[] {
     let count = 0;
     let sizeBytes = 0;
-    for (const { facts } of source.waiting.slice(0, maxBlobsPerRead)) {
-      sizeBytes += facts.sizeBytes;
+    for (const { info } of source.waiting.slice(0, maxBlobsPerRead)) {
+      sizeBytes += info.sizeBytes;
       if (count > 0 && sizeBytes > maxBatchBytes) break;
       count += 1;
     }
     return source.waiting.splice(0, count);
   }
 
-  async #pull(from: NodeId, source: Source, batch: readonly Waiting[]): Promise<void> {
-    const missing = await this.#notHeld(batch);
-    const arrived: (Waiting & SmallBlob)[] = [];
+  async #pull(from: NodeId, source: SourceQueue, batch: readonly Waiter[]): Promise<void> {
+    const missing = await this.#filterMissing(batch);
+    const arrived: (Waiter & SmallBlob)[] = [];
     let read = 0;
     try {
       if (missing.length > 0)
         for await (const blob of this.#options.read(
           from,
-          missing.map(({ facts }) => facts),
+          missing.map(({ info }) => info),
         )) {
-          const waiting = missing[read++] as Waiting;
+          const waiting = missing[read++] as Waiter;
           if ("bytes" in blob) arrived.push({ ...waiting, bytes: blob.bytes });
           else
-            waiting.reject(new DepositoError(blob.failed, `blob ${waiting.facts.blobId} cannot be read from ${from}`));
+            waiting.reject(new DepositoError(blob.failed, `blob ${waiting.info.blobId} cannot be read from ${from}`));
         }
       invariant(read === missing.length, () => `${read} of ${missing.length} blobs were read`);
     } catch (error) {
@@ -106,33 +106,33 @@ export class SmallPulls {
   }
 
   /** Answers those whose blob is here. */
-  async #notHeld(batch: readonly Waiting[]): Promise<readonly Waiting[]> {
-    const isWanted = await inParallel(batch, looksAtOnce, async ({ facts, resolve, reject }) => {
+  async #filterMissing(batch: readonly Waiter[]): Promise<readonly Waiter[]> {
+    const isMissing = await inParallel(batch, checkConcurrency, async ({ info, resolve, reject }) => {
       try {
-        const held = await this.#options.held(facts);
-        if (held !== undefined) resolve(held);
-        return held === undefined;
+        const existing = await this.#options.findLocal(info);
+        if (existing !== undefined) resolve(existing);
+        return existing === undefined;
       } catch (error) {
         reject(error);
         return false;
       }
     });
-    return batch.filter((_, at) => isWanted[at]);
+    return batch.filter((_, index) => isMissing[index]);
   }
 
-  async #store(arrived: readonly (Waiting & SmallBlob)[]): Promise<void> {
+  async #store(arrived: readonly (Waiter & SmallBlob)[]): Promise<void> {
     if (arrived.length === 0) return;
     try {
       const results = await this.#options.store(arrived);
-      for (const [at, { facts, resolve, reject }] of arrived.entries()) {
-        const result = results[at];
+      for (const [index, { info, resolve, reject }] of arrived.entries()) {
+        const result = results[index];
         if (result !== undefined && "staged" in result) resolve(result.staged);
-        else reject(new DepositoError("digest-mismatch", `what was pulled is not blob ${facts.blobId}`));
+        else reject(new DepositoError("digest-mismatch", `what was pulled is not blob ${info.blobId}`));
       }
     } catch (error) {
       // Where there is no room for all of them there may be for one.
-      const isEach = hasCode(error, "not-enough-space") && arrived.length > 1;
-      if (isEach) for (const blob of arrived) await this.#store([blob]);
+      const retrySingly = hasCode(error, "not-enough-space") && arrived.length > 1;
+      if (retrySingly) for (const blob of arrived) await this.#store([blob]);
       else for (const { reject } of arrived) reject(error);
     }
   }

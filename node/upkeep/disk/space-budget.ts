@@ -1,6 +1,6 @@
 import { DepositoError } from "../../base/errors.ts";
-import { roughly } from "../../base/roughly.ts";
-import { fitsInto, roomOf } from "./room.ts";
+import { approximateBytes } from "../../base/roughly.ts";
+import { fitsInto, usableBytesOf } from "./room.ts";
 
 export interface SpaceBudgetOptions {
   /** As last measured; may be about a second old. */
@@ -35,38 +35,38 @@ export class SpaceBudget {
   /** @throws {DepositoError} `not-enough-space` */
   reserve(expectedBytes: number | undefined): Reservation {
     const wantedBytes = expectedBytes ?? 0;
-    const roomBytes = this.#roomBytes() - this.#reservedBytes;
-    if (!fitsInto(roomBytes, wantedBytes))
+    const usableBytes = this.#usableBytes() - this.#reservedBytes;
+    if (!fitsInto(usableBytes, wantedBytes))
       throw new DepositoError(
         "not-enough-space",
-        `${wantedBytes} bytes wanted, room for ${roughly(Math.max(0, roomBytes))}`,
+        `${wantedBytes} bytes wanted, room for ${approximateBytes(Math.max(0, usableBytes))}`,
       );
     this.#reservedBytes += wantedBytes;
-    let leftBytes = wantedBytes;
-    const giveBack = (bytes: number) => {
-      const given = Math.min(bytes, leftBytes);
-      leftBytes -= given;
-      this.#reservedBytes -= given;
+    let remainingBytes = wantedBytes;
+    const unreserve = (bytes: number) => {
+      const released = Math.min(bytes, remainingBytes);
+      remainingBytes -= released;
+      this.#reservedBytes -= released;
     };
     return {
       take: (bytes) => {
         // What was not announced must leave the room that is set aside for others.
-        const othersBytes = bytes > leftBytes ? this.#reservedBytes - leftBytes : 0;
-        if (this.#roomBytes() - othersBytes < bytes)
+        const reservedByOthers = bytes > remainingBytes ? this.#reservedBytes - remainingBytes : 0;
+        if (this.#usableBytes() - reservedByOthers < bytes)
           throw new DepositoError("not-enough-space", `the low-water mark of ${this.#options.minFreeBytes} is reached`);
         this.#takenSinceMeasured += bytes;
-        giveBack(bytes);
+        unreserve(bytes);
       },
-      release: () => giveBack(leftBytes),
+      release: () => unreserve(remainingBytes),
     };
   }
 
-  #roomBytes(): number {
+  #usableBytes(): number {
     const freeBytes = this.#options.freeBytes();
     if (freeBytes !== this.#measuredBytes) {
       this.#measuredBytes = freeBytes;
       this.#takenSinceMeasured = 0;
     }
-    return roomOf(freeBytes, this.#options) - this.#takenSinceMeasured;
+    return usableBytesOf(freeBytes, this.#options) - this.#takenSinceMeasured;
   }
 }

@@ -12,34 +12,34 @@
  * A node that is being removed goes when its disk is empty. No command names a copy there any more, so it waits for no pause.
  */
 import { type BlobId, newBlobId, type Staged, staged } from "../../base/ids.ts";
-import { Rounds } from "../../base/rounds.ts";
-import { inPieces, type Pace } from "../../base/spare-time.ts";
-import { memberInLife } from "../../catalog/members.ts";
+import { PeriodicTask } from "../../base/rounds.ts";
+import { type Throttle, throttlePages } from "../../base/spare-time.ts";
+import { memberInEpoch } from "../../catalog/members.ts";
 import { readMembers, readReplica } from "../../catalog/tables.ts";
-import { lower } from "../../storage/blobs/segments.ts";
-import type { UpkeepOptions } from "../options.ts";
+import { minStaged } from "../../storage/blobs/segments.ts";
+import type { MaintenanceOptions } from "../options.ts";
 import { compareDisk } from "./disk-comparison.ts";
-import { countCollections } from "./metrics.ts";
+import { createGcMetrics } from "./metrics.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 
-const collectedAtOnce = 256;
+const collectBatchSize = 256;
 /**
  * So many times as long as a look lasted passes before the next: the larger a disk, the more seldom, within a bound. A look itself
  * rests for most of its time, so more would only let a replica that is gone wait to be made again.
  */
-const pausePerLook = 5;
-const longestPause = 10;
+const pauseFactor = 5;
+const maxPauseIntervals = 10;
 /** Between two looks whether it is time. */
-const lookOutMs = 1000;
+const pollIntervalMs = 1000;
 
-export interface GarbageCollectionOptions
+export interface GarbageCollectorOptions
   extends Pick<
-    UpkeepOptions,
+    MaintenanceOptions,
     | "self"
     | "replication"
     | "holder"
     | "clock"
-    | "chance"
+    | "random"
     | "logger"
     | "keeping"
     | "scrubRecord"
@@ -48,79 +48,79 @@ export interface GarbageCollectionOptions
     | "onFatal"
   > {
   readonly proofs: ReplicaProofs;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
   /** Where something waits for it. */
-  readonly partingPace: Pace;
+  readonly urgentThrottle: Throttle;
   /** Tells the group of replicas that are not here, where that is so; resolves once the catalog says so. */
   readonly reportGone: (blobIds: readonly BlobId[]) => Promise<void>;
 }
 
 /** Looks for orphaned blobs on this node's disk, and for replicas that are not there, from `start` to `close`. */
-export class GarbageCollection {
-  readonly #options: GarbageCollectionOptions;
-  readonly #metrics: ReturnType<typeof countCollections>;
-  readonly #rounds: Rounds;
+export class GarbageCollector {
+  readonly #options: GarbageCollectorOptions;
+  readonly #metrics: ReturnType<typeof createGcMetrics>;
+  readonly #loop: PeriodicTask;
   /** Whatever was staged up to here has lain there for a whole pause. */
-  #waitedFor = staged(0);
+  #agedUpTo = staged(0);
   #dueMs = Number.NEGATIVE_INFINITY;
   #hasCompared: boolean;
   /** Up to here the disk was looked at last; the next look begins there, and ends there. */
-  #lookedAt: BlobId;
+  #cursor: BlobId;
 
-  constructor(options: GarbageCollectionOptions) {
-    const { chance, clock, logger, metrics, scrubRecord, onFatal } = options;
+  constructor(options: GarbageCollectorOptions) {
+    const { random, clock, logger, metrics, scrubRecord, onFatal } = options;
     // At first anywhere, so that a node that never runs for long gets everywhere in the end.
-    this.#lookedAt = scrubRecord.comparedUpTo ?? newBlobId(chance);
+    this.#cursor = scrubRecord.comparedUpTo ?? newBlobId(random);
     this.#options = options;
     this.#hasCompared = options.onDiskCompared === undefined;
-    this.#metrics = countCollections(metrics);
-    this.#rounds = new Rounds({
+    this.#metrics = createGcMetrics(metrics);
+    this.#loop = new PeriodicTask({
       clock,
-      round: (signal) => this.#round(signal),
+      runOnce: (signal) => this.#runPass(signal),
       onFailure: (error) => {
         logger.info({ err: error }, "the disk could not be compared with the catalog to the end; it is tried again");
-        return lookOutMs;
+        return pollIntervalMs;
       },
       onFatal,
     });
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#loop.start();
   }
 
   close(): Promise<void> {
-    return this.#rounds.close();
+    return this.#loop.close();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    if (!this.#hasCompared) await this.#tellGone(signal);
+  async #runPass(signal: AbortSignal): Promise<number> {
+    if (!this.#hasCompared) await this.#reportMissingReplicas(signal);
     const { clock, holder, keeping } = this.#options;
     const { collectEveryMs } = keeping;
-    const lookOut = Math.min(lookOutMs, collectEveryMs);
-    const beganMs = clock.monotonicMs();
-    const isParting = this.#isParting();
-    if (!isParting && beganMs < this.#dueMs) return lookOut;
-    this.#dueMs = beganMs + collectEveryMs;
+    const pollMs = Math.min(pollIntervalMs, collectEveryMs);
+    const startedMs = clock.monotonicMs();
+    const isFinishingRemoval = this.#isFinishingRemoval();
+    if (!isFinishingRemoval && startedMs < this.#dueMs) return pollMs;
+    this.#dueMs = startedMs + collectEveryMs;
     const { lastStaged } = holder;
-    if (isParting) this.#waitedFor = lastStaged;
-    const lowestLeft = await this.#look(signal);
-    const upTo = isParting ? this.#waitedFor : this.#belowAwaited();
+    if (isFinishingRemoval) this.#agedUpTo = lastStaged;
+    const lowestLeft = await this.#sweep(signal);
+    const upTo = isFinishingRemoval ? this.#agedUpTo : this.#safeFence();
     if (lowestLeft !== undefined && lowestLeft <= upTo) {
-      await this.#moveFence(upTo);
-      await this.#look(signal);
+      await this.#advanceFence(upTo);
+      await this.#sweep(signal);
     }
-    this.#waitedFor = lastStaged;
+    this.#agedUpTo = lastStaged;
     const nowMs = clock.monotonicMs();
-    const restMs = pausePerLook * (nowMs - beganMs);
-    this.#dueMs = nowMs + Math.min(Math.max(restMs, collectEveryMs), longestPause * collectEveryMs);
-    return lookOut;
+    const pauseMs = pauseFactor * (nowMs - startedMs);
+    this.#dueMs = nowMs + Math.min(Math.max(pauseMs, collectEveryMs), maxPauseIntervals * collectEveryMs);
+    return pollMs;
   }
 
   /** A catalog from a backup does not know what the disk has lost since: that comes before anything that takes long. */
-  async #tellGone(signal: AbortSignal): Promise<void> {
-    const { self, replication, holder, reportGone, partingPace: pace, onDiskCompared } = this.#options;
-    for await (const difference of compareDisk({ self, replication, pace }, holder, signal))
+  async #reportMissingReplicas(signal: AbortSignal): Promise<void> {
+    const { self, replication, holder, reportGone, urgentThrottle: throttle, onDiskCompared } = this.#options;
+    for await (const difference of compareDisk({ self, replication, throttle }, holder, signal))
       if (difference.type === "gone") await reportGone(difference.blobIds);
     signal.throwIfAborted();
     this.#hasCompared = true;
@@ -128,71 +128,73 @@ export class GarbageCollection {
   }
 
   /** Whether this node is being removed, and has nothing any more that its rows name. */
-  #isParting(): boolean {
+  #isFinishingRemoval(): boolean {
     const { self, replication } = this.#options;
     const isLeaving = readMembers(replication.catalog).some(({ id, state }) => id === self && state === "leaving");
     return isLeaving && !replication.totals().nodes.has(self);
   }
 
   /** Up to where nothing waits any more to be named. */
-  #belowAwaited(): Staged {
+  #safeFence(): Staged {
     const { self, replication, holder } = this.#options;
-    const awaited = holder.lowestAwaited((blobId) => readReplica(replication.catalog, self, blobId) !== undefined);
-    return awaited === undefined ? this.#waitedFor : staged(Math.min(this.#waitedFor, awaited - 1));
+    const uncommitted = holder.lowestUncommitted(
+      (blobId) => readReplica(replication.catalog, self, blobId) !== undefined,
+    );
+    return uncommitted === undefined ? this.#agedUpTo : staged(Math.min(this.#agedUpTo, uncommitted - 1));
   }
 
   /** Goes once round the whole disk; the lowest number of what may still be named by a command, if there is any. */
-  async #look(signal: AbortSignal): Promise<Staged | undefined> {
-    const { self, replication, holder, reportGone, partingPace, scrubRecord } = this.#options;
-    const pace = this.#isParting() ? partingPace : this.#options.pace;
+  async #sweep(signal: AbortSignal): Promise<Staged | undefined> {
+    const { self, replication, holder, reportGone, urgentThrottle, scrubRecord } = this.#options;
+    const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
     let lowestLeft: Staged | undefined;
-    const leave = (left: Staged | undefined) => {
-      lowestLeft = lower(lowestLeft, left);
+    const noteRemaining = (remaining: Staged | undefined) => {
+      lowestLeft = minStaged(lowestLeft, remaining);
     };
-    const began = this.#lookedAt;
+    const startCursor = this.#cursor;
     const onPassed = (last: BlobId) => {
-      this.#lookedAt = last;
+      this.#cursor = last;
       scrubRecord.comparedUpTo = last;
     };
-    for (const span of [{ after: began }, { through: began }])
-      for await (const difference of compareDisk({ self, replication, pace }, holder, signal, span, onPassed)) {
+    for (const range of [{ after: startCursor }, { through: startCursor }])
+      for await (const difference of compareDisk({ self, replication, throttle }, holder, signal, range, onPassed)) {
         signal.throwIfAborted();
         if (difference.type === "gone") {
           await reportGone(difference.blobIds);
           continue;
         }
-        for (let at = 0; at < difference.blobIds.length; at += collectedAtOnce)
-          leave(await this.#collect(difference.blobIds.slice(at, at + collectedAtOnce)));
+        for (let offset = 0; offset < difference.blobIds.length; offset += collectBatchSize)
+          noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));
       }
     // What a row names and is away has been reported as gone.
-    for await (const blobIds of inPieces(pace, signal, holder.awayIds())) {
-      const unnamed = blobIds.filter((blobId) => readReplica(replication.catalog, self, blobId) === undefined);
-      if (unnamed.length > 0) leave(await this.#collect(unnamed));
+    for await (const blobIds of throttlePages(throttle, signal, holder.awayIds())) {
+      const unreferenced = blobIds.filter((blobId) => readReplica(replication.catalog, self, blobId) === undefined);
+      if (unreferenced.length > 0) noteRemaining(await this.#collect(unreferenced));
     }
-    this.#metrics.looked();
+    this.#metrics.swept();
     return lowestLeft;
   }
 
   async #collect(blobIds: readonly BlobId[]): Promise<Staged | undefined> {
     const { self, replication, holder, logger, proofs } = this.#options;
     let lowestLeft: Staged | undefined;
-    await proofs.ofOthers(self, blobIds, async (free) => {
-      const { catalog, life } = replication;
+    await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
+      const { catalog, epoch } = replication;
       // The fence before the rows: a row that is not there behind an applied fence will never name these copies.
-      const fence = memberInLife(readMembers(catalog), self, life)?.collectionFence ?? staged(0);
-      const unnamed = free.filter((blobId) => readReplica(catalog, self, blobId) === undefined);
-      const collected = await holder.collect(unnamed, fence);
+      const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? staged(0);
+      const unreferenced = deletable.filter((blobId) => readReplica(catalog, self, blobId) === undefined);
+      const collected = await holder.collect(unreferenced, fence);
       this.#metrics.collected(collected);
       if (collected.files > 0)
         logger.info({ files: collected.files, bytes: collected.bytes }, "orphaned blobs were deleted");
-      lowestLeft = lower(lowestLeft, collected.lowestLeft);
+      lowestLeft = minStaged(lowestLeft, collected.lowestRemaining);
     });
     return lowestLeft;
   }
 
-  async #moveFence(upTo: Staged): Promise<void> {
+  async #advanceFence(upTo: Staged): Promise<void> {
     const { self, replication, logger } = this.#options;
-    await replication.propose({ type: "collection-fence", node: self, life: replication.life, upTo });
+    await replication.propose({ type: "collection-fence", node: self, life: replication.epoch, upTo });
     logger.info({ upTo }, "copies staged up to here can no longer be named");
   }
 }

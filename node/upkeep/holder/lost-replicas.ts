@@ -1,44 +1,44 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Staged } from "../../base/ids.ts";
-import { readFileOf } from "../../catalog/tables.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import { readFileByBlob } from "../../catalog/tables.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import { inParallel } from "../../storage/blobs/parallel.ts";
 import type { LostReplica } from "../../storage/holder.ts";
-import type { UpkeepOptions } from "../options.ts";
-import { checkReplica, isHere } from "../replica-check.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { checkReplica, existsOnDisk } from "../replica-check.ts";
 import type { LossMetrics } from "./metrics.ts";
-import { largestShare, PullQueue } from "./pull-queue.ts";
-import type { ReplicaReports } from "./replica-reports.ts";
+import { maxPullWeight, PullScheduler } from "./pull-queue.ts";
+import type { ReplicaReporter } from "./replica-reports.ts";
 
 const maxWaiting = 65_536;
-const looksAtOnce = 8;
+const checkConcurrency = 8;
 /** Where the disk does not show a replica now. */
-const lookAgainMs = 4000;
+const recheckMs = 4000;
 
 /**
  * Tells the group which replicas of this node are damaged or gone, so that no node counts on them and they are made anew. Readers that
  * found that out may be late: each is looked at again before. Nothing is moved for that, so it waits for nothing that is. A damaged one
  * stays where it is, for what can still be read of it, until a new one takes its place.
  */
-export class LostReplicas {
-  readonly #options: UpkeepOptions;
-  readonly #reports: ReplicaReports;
+export class LostReplicaReporter {
+  readonly #options: MaintenanceOptions;
+  readonly #reports: ReplicaReporter;
   readonly #metrics: LossMetrics;
-  readonly #looks: PullQueue<BlobId>;
+  readonly #checks: PullScheduler<BlobId>;
 
-  constructor(options: UpkeepOptions, reports: ReplicaReports, metrics: LossMetrics) {
+  constructor(options: MaintenanceOptions, reports: ReplicaReporter, metrics: LossMetrics) {
     const { clock, onFatal } = options;
     this.#options = options;
     this.#reports = reports;
     this.#metrics = metrics;
-    this.#looks = new PullQueue({
+    this.#checks = new PullScheduler({
       clock,
       maxWaiting,
-      width: () => largestShare,
-      besideClients: () => false,
+      maxWeight: () => maxPullWeight,
+      hasClientTraffic: () => false,
       rates: { waitMs: () => 0, charge: () => undefined },
-      work: (blobId) => this.#look(blobId),
-      onGivenWay: () => undefined,
+      work: (blobId) => this.#verifyAndReport(blobId),
+      onEvicted: () => undefined,
       onFatal,
     });
   }
@@ -46,10 +46,10 @@ export class LostReplicas {
   /** False when too much waits already, or nothing can be looked up: the next read finds it again. */
   add({ blobId }: LostReplica): boolean {
     try {
-      const copy = this.#copyOf(blobId);
+      const copy = this.#localCopyOf(blobId);
       // What does not count is looked after already.
       if (copy === undefined) return true;
-      return this.#looks.add(blobId, { lane: "repair", copies: 0, bytes: copy.blob.sizeBytes });
+      return this.#checks.add(blobId, { lane: "repair", copies: 0, bytes: copy.blob.sizeBytes });
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
       return false;
@@ -58,9 +58,9 @@ export class LostReplicas {
 
   /** Tells at once of those blobs that are not on this disk, where the group counts on them. */
   async addGone(blobIds: readonly BlobId[]): Promise<void> {
-    const copies = blobIds.map((blobId) => this.#copyOf(blobId)?.staged);
-    const areHere = await inParallel(blobIds, looksAtOnce, (blobId) => isHere(this.#options.holder, blobId));
-    const gone = blobIds.filter((blobId, at) => areHere[at] === false && this.#isStill(blobId, copies[at]));
+    const copies = blobIds.map((blobId) => this.#localCopyOf(blobId)?.staged);
+    const exist = await inParallel(blobIds, checkConcurrency, (blobId) => existsOnDisk(this.#options.holder, blobId));
+    const gone = blobIds.filter((blobId, index) => exist[index] === false && this.#isSameCopy(blobId, copies[index]));
     if (gone.length === 0) return;
     this.#options.logger.warn({ replicas: gone.length }, "replicas are not on this disk; they are made anew");
     await Promise.all(gone.map((blobId) => this.#reports.add({ type: "lost", blobId })));
@@ -68,16 +68,16 @@ export class LostReplicas {
   }
 
   close(): Promise<void> {
-    return this.#looks.close();
+    return this.#checks.close();
   }
 
   /** Answers when to look again, where it cannot be told now. */
-  async #look(blobId: BlobId): Promise<number | undefined> {
+  async #verifyAndReport(blobId: BlobId): Promise<number | undefined> {
     const { holder, logger } = this.#options;
     try {
-      const copy = this.#copyOf(blobId);
+      const copy = this.#localCopyOf(blobId);
       const how = copy && (await checkReplica(holder, copy.blob, async () => true));
-      if ((how !== "damaged" && how !== "gone") || !this.#isStill(blobId, copy?.staged)) return undefined;
+      if ((how !== "damaged" && how !== "gone") || !this.#isSameCopy(blobId, copy?.staged)) return undefined;
       // The last one too: a record that called it present would answer a new deposit of the same bytes with "unchanged".
       await this.#reports.add({ type: "lost", blobId });
       this.#metrics.lost(how);
@@ -86,20 +86,20 @@ export class LostReplicas {
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
       logger.info({ blob: blobId, err: error }, "whether a replica is lost could not be told yet");
-      return lookAgainMs;
+      return recheckMs;
     }
   }
 
   /** While one was looked at, another may have been made: each has a number of its own. */
-  #isStill(blobId: BlobId, staged: Staged | undefined): boolean {
-    return staged !== undefined && this.#copyOf(blobId)?.staged === staged;
+  #isSameCopy(blobId: BlobId, staged: Staged | undefined): boolean {
+    return staged !== undefined && this.#localCopyOf(blobId)?.staged === staged;
   }
 
   /** This node's copy that the catalog counts on. */
-  #copyOf(blobId: BlobId): { readonly blob: BlobFacts; readonly staged: Staged } | undefined {
+  #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly staged: Staged } | undefined {
     const { replication, self } = this.#options;
-    const { blob, holders = [] } = readFileOf(replication.catalog, blobId) ?? {};
-    const own = holders.find(({ node }) => node === self);
-    return blob !== undefined && own?.state === "present" ? { blob, staged: own.staged } : undefined;
+    const { blob, holders = [] } = readFileByBlob(replication.catalog, blobId) ?? {};
+    const localHolder = holders.find(({ node }) => node === self);
+    return blob !== undefined && localHolder?.state === "present" ? { blob, staged: localHolder.staged } : undefined;
   }
 }

@@ -2,14 +2,14 @@ import type { Clock } from "../../base/clock.ts";
 import { type Metrics, meterOf } from "../../base/metrics.ts";
 import type { ReplicaLane } from "../../catalog/types.ts";
 import type { LostReplica } from "../../storage/holder.ts";
-import type { Collected, ScrubProgress } from "../../storage/types.ts";
+import type { CollectResult, ScrubProgress } from "../../storage/types.ts";
 import { oldestVerifiedAt, roundRatio } from "../verified-at.ts";
-import { type PullRank, pullLanes } from "./pull-order.ts";
+import { type PullPriority, pullLanes } from "./pull-order.ts";
 
 /** What garbage collection tells of itself at `/metrics`. */
-export function countCollections(metrics: Metrics | undefined) {
+export function createGcMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
-  const looks = counter(
+  const sweeps = counter(
     "deposito_sweep_looks_total",
     "Times that all blobs on this node's disk were compared with the catalog",
   );
@@ -19,8 +19,8 @@ export function countCollections(metrics: Metrics | undefined) {
     "Plain bytes of the blobs removed because no record can name them",
   );
   return {
-    looked: () => looks.inc(),
-    collected(result: Collected): void {
+    swept: () => sweeps.inc(),
+    collected(result: CollectResult): void {
       files.inc(result.files);
       bytes.inc(result.bytes);
     },
@@ -28,9 +28,9 @@ export function countCollections(metrics: Metrics | undefined) {
 }
 
 /** What a node tells of its own lost replicas. */
-export type LossMetrics = ReturnType<typeof countLosses>;
+export type LossMetrics = ReturnType<typeof createLossMetrics>;
 
-export function countLosses(metrics: Metrics | undefined) {
+export function createLossMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
   const lost = counter(
     "deposito_replicas_lost_total",
@@ -45,9 +45,9 @@ export function countLosses(metrics: Metrics | undefined) {
 }
 
 /** What making replicas tells of itself at `/metrics`; `waitingIn` says how many of a lane wait. */
-export function countPulls(metrics: Metrics | undefined, waitingIn: (lane: ReplicaLane) => number) {
-  const { counter, showEach } = meterOf(metrics);
-  showEach("deposito_pull_waiting", "Replicas that wait to be made on this node", ["lane"], () =>
+export function createPullMetrics(metrics: Metrics | undefined, waitingIn: (lane: ReplicaLane) => number) {
+  const { counter, labeledGauge } = meterOf(metrics);
+  labeledGauge("deposito_pull_waiting", "Replicas that wait to be made on this node", ["lane"], () =>
     pullLanes.map((lane) => [{ lane }, waitingIn(lane)]),
   );
   const made = counter("deposito_pull_made_total", "Replicas made on this node from another's", ["lane"]);
@@ -59,7 +59,7 @@ export function countPulls(metrics: Metrics | undefined, waitingIn: (lane: Repli
     "Attempts to make a replica on this node that failed, each of which is made again",
   );
   return {
-    made({ lane, bytes: sizeBytes }: PullRank): void {
+    made({ lane, bytes: sizeBytes }: PullPriority): void {
       made.inc({ lane });
       bytes.inc({ lane }, sizeBytes);
     },
@@ -68,11 +68,11 @@ export function countPulls(metrics: Metrics | undefined, waitingIn: (lane: Repli
 }
 
 /** What the scrub tells of itself at `/metrics`; `progress` tells how far it is. */
-export function showScrub(
+export function createScrubMetrics(
   metrics: Metrics | undefined,
   { progress, clock }: { readonly progress: () => ScrubProgress; readonly clock: Clock },
 ) {
-  const { counter, show } = meterOf(metrics);
+  const { counter, gauge } = meterOf(metrics);
   const replicas = counter(
     "deposito_scrub_replicas_total",
     "Replicas on this node's disk that were read whole, by what they were found to be",
@@ -86,10 +86,10 @@ export function showScrub(
     "deposito_scrub_catalog_rows_total",
     "Rows of the catalog that were held against their checksums and the digest of them all",
   );
-  show("deposito_scrub_round_ratio", "How much of the round is done, by the order of the blobs", () =>
+  gauge("deposito_scrub_round_ratio", "How much of the round is done, by the order of the blobs", () =>
     roundRatio(progress()),
   );
-  show(
+  gauge(
     "deposito_scrub_oldest_seconds",
     "How long ago what was not verified for the longest time was verified, at most",
     () => (clock.wallMs() - oldestVerifiedAt(progress())) / 1000,

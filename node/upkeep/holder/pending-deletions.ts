@@ -1,33 +1,33 @@
-import { pause } from "../../base/aborting.ts";
+import { sleep } from "../../base/aborting.ts";
 import type { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { Rounds } from "../../base/rounds.ts";
+import { PeriodicTask } from "../../base/rounds.ts";
 import { readBlob, readTask } from "../../catalog/tables.ts";
 import type { TaskRow } from "../../catalog/types.ts";
 import { inParallel } from "../../storage/blobs/parallel.ts";
-import type { UpkeepOptions } from "../options.ts";
-import { isHere } from "../replica-check.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { existsOnDisk } from "../replica-check.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
-import type { ReplicaReports } from "./replica-reports.ts";
+import type { ReplicaReporter } from "./replica-reports.ts";
 
 /** Readers that saw the record right before it changed get this long to open their replica. */
 const readersGraceMs = 2000;
 /** A deletion is not waited for, and what is asked about together costs least. */
-const lookEveryMs = 2000;
+const pollIntervalMs = 2000;
 const maxWaiting = 65_536;
-const maxAtOnce = 256;
-const maxBytesAtOnce = 64 * 1024 * 1024;
+const maxBatchSize = 256;
+const maxBatchBytes = 64 * 1024 * 1024;
 /** Beside clients, deletions rest as long as they took, up to this. */
-const longestRestMs = 500;
-const looksAtOnce = 8;
+const maxPauseMs = 500;
+const checkConcurrency = 8;
 
 /** What a replica that is pending deletion is in the way of, and what looks after its blob next. */
-export interface DeletionSurroundings {
-  readonly reports: ReplicaReports;
+export interface DeletionDependencies {
+  readonly reports: ReplicaReporter;
   readonly proofs: ReplicaProofs;
   /** Something else is under way with this blob; that looks at the row when it has ended. */
   isBusy(blobId: BlobId): boolean;
-  look(blobId: BlobId): void;
+  recheck(blobId: BlobId): void;
 }
 
 /** Blobs that are pending deletion, in the order in which readers are through with them. */
@@ -39,65 +39,65 @@ type Lane = Map<BlobId, { readonly dueMs: number; readonly bytesToProve: number 
  * have the file can pull it from here. Very large replicas have a lane of their own: their proofs last.
  */
 export class PendingDeletions {
-  readonly #options: UpkeepOptions;
-  readonly #around: DeletionSurroundings;
-  readonly #usual: Lane = new Map();
-  readonly #large: Lane = new Map();
-  readonly #dropping = new Set<BlobId>();
-  readonly #rounds: readonly Rounds[];
+  readonly #options: MaintenanceOptions;
+  readonly #dependencies: DeletionDependencies;
+  readonly #normalLane: Lane = new Map();
+  readonly #largeLane: Lane = new Map();
+  readonly #deleting = new Set<BlobId>();
+  readonly #loops: readonly PeriodicTask[];
 
-  constructor(options: UpkeepOptions, around: DeletionSurroundings) {
+  constructor(options: MaintenanceOptions, dependencies: DeletionDependencies) {
     const { clock, logger, onFatal } = options;
     this.#options = options;
-    this.#around = around;
+    this.#dependencies = dependencies;
     const onFailure = (error: DepositoError) => {
       logger.info({ err: error }, "replicas could not be deleted yet");
-      return lookEveryMs;
+      return pollIntervalMs;
     };
-    this.#rounds = [this.#usual, this.#large].map(
-      (lane) => new Rounds({ clock, round: (signal) => this.#dropDue(lane, signal), onFailure, onFatal }),
+    this.#loops = [this.#normalLane, this.#largeLane].map(
+      (lane) => new PeriodicTask({ clock, runOnce: (signal) => this.#deleteDue(lane, signal), onFailure, onFatal }),
     );
   }
 
   start(): void {
-    for (const rounds of this.#rounds) rounds.start();
+    for (const loop of this.#loops) loop.start();
   }
 
   /** False when too many wait already. */
   add({ blob: { blobId, sizeBytes } }: TaskRow): boolean {
-    if (this.#dropping.has(blobId) || this.#usual.has(blobId) || this.#large.has(blobId)) return true;
-    if (this.#usual.size + this.#large.size >= maxWaiting) return false;
+    if (this.#deleting.has(blobId) || this.#normalLane.has(blobId) || this.#largeLane.has(blobId)) return true;
+    if (this.#normalLane.size + this.#largeLane.size >= maxWaiting) return false;
     const { clock, replication } = this.#options;
     const bytesToProve = readBlob(replication.catalog, blobId) === undefined ? 0 : sizeBytes;
-    const lane = bytesToProve > maxBytesAtOnce ? this.#large : this.#usual;
+    const lane = bytesToProve > maxBatchBytes ? this.#largeLane : this.#normalLane;
     lane.set(blobId, { dueMs: clock.monotonicMs() + readersGraceMs, bytesToProve });
     return true;
   }
 
-  isDropping(blobId: BlobId): boolean {
-    return this.#dropping.has(blobId);
+  isDeleting(blobId: BlobId): boolean {
+    return this.#deleting.has(blobId);
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#rounds.map((rounds) => rounds.close()));
+    await Promise.all(this.#loops.map((loop) => loop.close()));
   }
 
-  async #dropDue(lane: Lane, signal: AbortSignal): Promise<number> {
+  async #deleteDue(lane: Lane, signal: AbortSignal): Promise<number> {
     const { clients, clock } = this.#options;
     while (!signal.aborted) {
-      const beganMs = clock.monotonicMs();
+      const startedMs = clock.monotonicMs();
       const blobIds = this.#takeDue(lane);
       if (blobIds.length === 0) break;
-      for (const blobId of blobIds) this.#dropping.add(blobId);
+      for (const blobId of blobIds) this.#deleting.add(blobId);
       try {
-        await this.#drop(blobIds);
+        await this.#delete(blobIds);
       } finally {
-        for (const blobId of blobIds) this.#dropping.delete(blobId);
-        for (const blobId of blobIds) this.#around.look(blobId);
+        for (const blobId of blobIds) this.#deleting.delete(blobId);
+        for (const blobId of blobIds) this.#dependencies.recheck(blobId);
       }
-      if (!clients.isQuiet) await pause(clock, Math.min(clock.monotonicMs() - beganMs, longestRestMs), signal);
+      if (!clients.isIdle) await sleep(clock, Math.min(clock.monotonicMs() - startedMs, maxPauseMs), signal);
     }
-    return lookEveryMs;
+    return pollIntervalMs;
   }
 
   #takeDue(lane: Lane): readonly BlobId[] {
@@ -106,28 +106,28 @@ export class PendingDeletions {
     let bytes = 0;
     for (const [blobId, { dueMs, bytesToProve }] of lane) {
       bytes += bytesToProve;
-      if (dueMs > nowMs || taken.length === maxAtOnce || (taken.length > 0 && bytes > maxBytesAtOnce)) break;
+      if (dueMs > nowMs || taken.length === maxBatchSize || (taken.length > 0 && bytes > maxBatchBytes)) break;
       lane.delete(blobId);
-      if (!this.#around.isBusy(blobId)) taken.push(blobId);
+      if (!this.#dependencies.isBusy(blobId)) taken.push(blobId);
     }
     return taken;
   }
 
-  async #drop(blobIds: readonly BlobId[]): Promise<void> {
+  async #delete(blobIds: readonly BlobId[]): Promise<void> {
     const { self, holder } = this.#options;
-    const { reports, proofs } = this.#around;
+    const { reports, proofs } = this.#dependencies;
     // What was heard by then may have saved some: a catalog that a power cut threw back shows old rows until it has caught up.
-    await reports.begin();
+    await reports.announceStart();
     const deleted = new Set<BlobId>();
-    await proofs.ofOthers(self, blobIds, async (free) => {
-      const pending = free.filter((blobId) => this.#isPending(blobId));
+    await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
+      const pending = deletable.filter((blobId) => this.#isPending(blobId));
       if (pending.length > 0) await holder.discard(pending);
       for (const blobId of pending) deleted.add(blobId);
     });
-    const left = blobIds.filter((blobId) => !deleted.has(blobId));
-    const areHere = await inParallel(left, looksAtOnce, (blobId) => isHere(holder, blobId));
-    const neverMade = left.filter((_, at) => areHere[at] === false);
-    await Promise.all([...deleted, ...neverMade].map((blobId) => reports.add({ type: "dropped", blobId })));
+    const remaining = blobIds.filter((blobId) => !deleted.has(blobId));
+    const exist = await inParallel(remaining, checkConcurrency, (blobId) => existsOnDisk(holder, blobId));
+    const absent = remaining.filter((_, index) => exist[index] === false);
+    await Promise.all([...deleted, ...absent].map((blobId) => reports.add({ type: "dropped", blobId })));
   }
 
   #isPending(blobId: BlobId): boolean {

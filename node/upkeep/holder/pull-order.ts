@@ -1,7 +1,7 @@
 import type { ReplicaLane } from "../../catalog/types.ts";
 
 /** How urgent it is to make a replica, and how much there is to move. */
-export interface PullRank {
+export interface PullPriority {
   readonly lane: ReplicaLane;
   /** Present replicas of the file: the fewer, the sooner. */
   readonly copies: number;
@@ -10,16 +10,16 @@ export interface PullRank {
 
 export interface Pull<K> {
   readonly key: K;
-  readonly rank: PullRank;
+  readonly priority: PullPriority;
 }
 
 /** The most urgent lane first. */
 export const pullLanes = ["repair", "change", "rebalance"] as const satisfies readonly ReplicaLane[];
 
 /** As many copies, and more, are as urgent as this many. */
-const mostCopies = 3;
+const maxRankedCopies = 3;
 /** A pull that was passed over so often is next, however urgent the others are. */
-const patience = 16;
+const starvationLimit = 16;
 
 /**
  * Replicas that wait to be made, each key once: lane by lane, in a lane those of the files with the fewest copies first,
@@ -29,8 +29,8 @@ const patience = 16;
  *   change     ▒ …                              one of sixteen comes from a lower lane: nothing waits for ever
  *   rebalance  ▒▒▒ …
  */
-export class PullOrder<K> {
-  readonly #ranks = new Map<K, PullRank>();
+export class PullPriorityQueue<K> {
+  readonly #priorities = new Map<K, PullPriority>();
   readonly #lanes: Readonly<Record<ReplicaLane, Lane<K>>> = {
     repair: new Lane(),
     change: new Lane(),
@@ -38,7 +38,7 @@ export class PullOrder<K> {
   };
 
   get size(): number {
-    return this.#ranks.size;
+    return this.#priorities.size;
   }
 
   sizeOf(lane: ReplicaLane): number {
@@ -46,69 +46,69 @@ export class PullOrder<K> {
   }
 
   has(key: K): boolean {
-    return this.#ranks.has(key);
+    return this.#priorities.has(key);
   }
 
   /** Adds it, or moves it to where it belongs now; as it was, it keeps its place. */
-  set(key: K, rank: PullRank): void {
-    const known = this.#ranks.get(key);
-    if (known?.lane === rank.lane && urgencyOf(known) === urgencyOf(rank)) return;
+  set(key: K, priority: PullPriority): void {
+    const existing = this.#priorities.get(key);
+    if (existing?.lane === priority.lane && urgencyOf(existing) === urgencyOf(priority)) return;
     this.delete(key);
-    this.#ranks.set(key, rank);
-    this.#lanes[rank.lane].add(key, urgencyOf(rank));
+    this.#priorities.set(key, priority);
+    this.#lanes[priority.lane].add(key, urgencyOf(priority));
   }
 
   delete(key: K): void {
-    const rank = this.#ranks.get(key);
-    if (rank === undefined) return;
-    this.#ranks.delete(key);
-    this.#lanes[rank.lane].delete(key, urgencyOf(rank));
+    const priority = this.#priorities.get(key);
+    if (priority === undefined) return;
+    this.#priorities.delete(key);
+    this.#lanes[priority.lane].delete(key, urgencyOf(priority));
   }
 
   clear(): void {
-    for (const key of this.#ranks.keys()) this.delete(key);
+    for (const key of this.#priorities.keys()) this.delete(key);
   }
 
   /** Takes out what is to be made next, of the lanes that may move now. */
-  take(mayMove: (lane: ReplicaLane) => boolean): Pull<K> | undefined {
-    const movable = pullLanes
-      .filter((name) => this.#lanes[name].size > 0 && mayMove(name))
+  take(mayStart: (lane: ReplicaLane) => boolean): Pull<K> | undefined {
+    const eligible = pullLanes
+      .filter((name) => this.#lanes[name].size > 0 && mayStart(name))
       .map((name) => this.#lanes[name]);
-    const lane = movable.findLast(({ passedOver }) => passedOver >= patience) ?? movable[0];
+    const lane = eligible.findLast(({ skipCount }) => skipCount >= starvationLimit) ?? eligible[0];
     if (lane === undefined) return undefined;
-    for (const other of movable) other.passedOver = other === lane ? 0 : other.passedOver + 1;
+    for (const other of eligible) other.skipCount = other === lane ? 0 : other.skipCount + 1;
     const key = lane.next();
-    const rank = key === undefined ? undefined : this.#ranks.get(key);
-    if (key === undefined || rank === undefined) return undefined;
+    const priority = key === undefined ? undefined : this.#priorities.get(key);
+    if (key === undefined || priority === undefined) return undefined;
     this.delete(key);
-    return { key, rank };
+    return { key, priority };
   }
 
-  /** Takes out what is least urgent, if it is less urgent than `rank`. */
-  giveWay(rank: PullRank): K | undefined {
+  /** Takes out what is least urgent, if it is less urgent than `priority`. */
+  evictLessUrgent(priority: PullPriority): K | undefined {
     const name = pullLanes.findLast((each) => this.#lanes[each].size > 0);
     if (name === undefined) return undefined;
     const last = this.#lanes[name].last();
     if (last === undefined) return undefined;
-    const byLane = pullLanes.indexOf(name) - pullLanes.indexOf(rank.lane);
-    const isLess = byLane > 0 || (byLane === 0 && last.urgency > urgencyOf(rank));
-    if (!isLess) return undefined;
+    const byLane = pullLanes.indexOf(name) - pullLanes.indexOf(priority.lane);
+    const isLessUrgent = byLane > 0 || (byLane === 0 && last.urgency > urgencyOf(priority));
+    if (!isLessUrgent) return undefined;
     this.delete(last.key);
     return last.key;
   }
 }
 
-function urgencyOf({ copies }: PullRank): number {
-  return Math.min(copies, mostCopies);
+function urgencyOf({ copies }: PullPriority): number {
+  return Math.min(copies, maxRankedCopies);
 }
 
 /** The keys of one lane, by how many copies there are. */
 class Lane<K> {
   /** In the order in which they came. */
   readonly #keys = new Set<K>();
-  readonly #byUrgency = Array.from({ length: mostCopies + 1 }, () => new Set<K>());
-  #turnsSinceOldest = 0;
-  passedOver = 0;
+  readonly #byUrgency = Array.from({ length: maxRankedCopies + 1 }, () => new Set<K>());
+  #picksSinceOldest = 0;
+  skipCount = 0;
 
   get size(): number {
     return this.#keys.size;
@@ -122,12 +122,12 @@ class Lane<K> {
   delete(key: K, urgency: number): void {
     this.#keys.delete(key);
     this.#byUrgency[urgency]?.delete(key);
-    if (this.size === 0) this.passedOver = 0;
+    if (this.size === 0) this.skipCount = 0;
   }
 
   next(): K | undefined {
-    this.#turnsSinceOldest = (this.#turnsSinceOldest + 1) % patience;
-    const keys = this.#turnsSinceOldest === 0 ? this.#keys : this.#byUrgency.find(({ size }) => size > 0);
+    this.#picksSinceOldest = (this.#picksSinceOldest + 1) % starvationLimit;
+    const keys = this.#picksSinceOldest === 0 ? this.#keys : this.#byUrgency.find(({ size }) => size > 0);
     return keys?.values().next().value;
   }
 

@@ -1,73 +1,73 @@
 import type { Clock } from "../../base/clock.ts";
 import type { ReplicaLane } from "../../catalog/types.ts";
-import { type Pull, PullOrder, type PullRank, pullLanes } from "./pull-order.ts";
+import { type Pull, type PullPriority, PullPriorityQueue, pullLanes } from "./pull-order.ts";
 
-export interface PullQueueOptions<K> {
+export interface PullSchedulerOptions<K> {
   readonly clock: Clock;
   /** How many keys may wait; what failed gives way to any other, and is to be added again, and what is least urgent to more urgent ones. */
   readonly maxWaiting: number;
-  /** How much may move at once now: the smallest replica counts 1, a large one as much as `largestShare`. At least 1. */
-  readonly width: () => number;
+  /** How much may move at once now: the smallest replica counts 1, a large one as much as `maxPullWeight`. At least 1. */
+  readonly maxWeight: () => number;
   /** Whether clients are served beside: then there are rests. */
-  readonly besideClients: () => boolean;
+  readonly hasClientTraffic: () => boolean;
   readonly rates: {
     waitMs(lane: ReplicaLane): number;
     charge(lane: ReplicaLane, bytes: number): void;
   };
   /**
-   * Works on a key; answers after how many milliseconds to do so again, or undefined for done. Calls `moved` when its bytes are
+   * Works on a key; answers after how many milliseconds to do so again, or undefined for done. Calls `onTransferred` when its bytes are
    * there and it only waits to tell of them: others may move theirs meanwhile.
    */
-  readonly work: (key: K, rank: PullRank, moved: () => void) => Promise<number | undefined>;
+  readonly work: (key: K, priority: PullPriority, onTransferred: () => void) => Promise<number | undefined>;
   /** Something had to give way: it must be added again later. */
-  readonly onGivenWay: () => void;
+  readonly onEvicted: () => void;
   /** `work` rejected, which it never may. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Bytes that count 1. */
-const bytesPerShare = 32 * 1024;
+const bytesPerWeight = 32 * 1024;
 /** What one replica counts at most, however large. */
-export const largestShare = 128;
+export const maxPullWeight = 128;
 /** Keys under way at most, those too that only wait to tell. */
-const maxUnderWay = 2048;
+const maxInFlight = 2048;
 
 /**
  * Which replicas are being made, and which is next: each key at most once at a time, as many at once as the width allows and
- * as fast as the rates allow, in the order of `PullOrder`, when `PullTurns` lets them begin. A key added while it is worked on is
+ * as fast as the rates allow, in the order of `PullPriorityQueue`, when `PullDutyCycle` lets them begin. A key added while it is worked on is
  * worked on again afterwards, so no change of it goes unseen.
  */
-export class PullQueue<K> {
-  readonly #options: PullQueueOptions<K>;
-  readonly #ready = new PullOrder<K>();
+export class PullScheduler<K> {
+  readonly #options: PullSchedulerOptions<K>;
+  readonly #ready = new PullPriorityQueue<K>();
   /** Keys to come back to, with what cancels their timer. */
-  readonly #later = new Map<K, () => void>();
+  readonly #retryTimers = new Map<K, () => void>();
   /** Keys under way, and how they were added meanwhile. */
-  readonly #running = new Map<K, { again: PullRank | undefined }>();
-  #sharesUnderWay = 0;
-  readonly #turns: PullTurns;
+  readonly #running = new Map<K, { requeued: PullPriority | undefined }>();
+  #weightInFlight = 0;
+  readonly #dutyCycle: PullDutyCycle;
   #cancelTimer: (() => void) | undefined;
-  readonly #ended: (() => void)[] = [];
+  readonly #closeWaiters: (() => void)[] = [];
   #isClosed = false;
 
-  constructor(options: PullQueueOptions<K>) {
+  constructor(options: PullSchedulerOptions<K>) {
     this.#options = options;
-    const { clock, besideClients } = options;
-    this.#turns = new PullTurns({ clock, besideClients, onRested: () => this.#startReady() });
+    const { clock, hasClientTraffic } = options;
+    this.#dutyCycle = new PullDutyCycle({ clock, hasClientTraffic, onResume: () => this.#startReady() });
   }
 
   /** Works on `key` as soon as its turn comes; false when too much that is no less urgent waits already, or it is closed. */
-  add(key: K, rank: PullRank): boolean {
+  add(key: K, priority: PullPriority): boolean {
     if (this.#isClosed) return false;
     const running = this.#running.get(key);
     if (running !== undefined) {
-      running.again = rank;
+      running.requeued = priority;
       return true;
     }
-    if (!this.#ready.has(key) && !this.#later.has(key) && !this.#makeRoom(rank)) return false;
-    this.#later.get(key)?.();
-    this.#later.delete(key);
-    this.#ready.set(key, rank);
+    if (!this.#ready.has(key) && !this.#retryTimers.has(key) && !this.#ensureSlot(priority)) return false;
+    this.#retryTimers.get(key)?.();
+    this.#retryTimers.delete(key);
+    this.#ready.set(key, priority);
     this.#startReady();
     return true;
   }
@@ -85,35 +85,35 @@ export class PullQueue<K> {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTimer?.();
-    this.#turns.close();
-    for (const cancel of this.#later.values()) cancel();
-    this.#later.clear();
+    this.#dutyCycle.close();
+    for (const cancel of this.#retryTimers.values()) cancel();
+    this.#retryTimers.clear();
     this.#ready.clear();
-    if (this.#running.size > 0) await new Promise<void>((resolve) => this.#ended.push(resolve));
+    if (this.#running.size > 0) await new Promise<void>((resolve) => this.#closeWaiters.push(resolve));
   }
 
-  #makeRoom(rank: PullRank): boolean {
-    if (this.#ready.size + this.#later.size < this.#options.maxWaiting) return true;
+  #ensureSlot(priority: PullPriority): boolean {
+    if (this.#ready.size + this.#retryTimers.size < this.#options.maxWaiting) return true;
     // What failed may fail for ever, and would keep out all others as long.
-    const [failed] = this.#later;
+    const [failed] = this.#retryTimers;
     if (failed !== undefined) {
       const [key, cancel] = failed;
       cancel();
-      return this.#later.delete(key);
+      return this.#retryTimers.delete(key);
     }
-    if (this.#ready.giveWay(rank) === undefined) return false;
-    this.#options.onGivenWay();
+    if (this.#ready.evictLessUrgent(priority) === undefined) return false;
+    this.#options.onEvicted();
     return true;
   }
 
-  get #hasRoom(): boolean {
-    return this.#sharesUnderWay < this.#options.width() && this.#running.size < maxUnderWay;
+  get #hasCapacity(): boolean {
+    return this.#weightInFlight < this.#options.maxWeight() && this.#running.size < maxInFlight;
   }
 
   #startReady(): void {
     const { rates } = this.#options;
-    if (this.#ready.size === 0 || !this.#hasRoom || !this.#turns.begin()) return;
-    while (this.#ready.size > 0 && this.#hasRoom) {
+    if (this.#ready.size === 0 || !this.#hasCapacity || !this.#dutyCycle.tryStart()) return;
+    while (this.#ready.size > 0 && this.#hasCapacity) {
       const next = this.#ready.take((lane) => rates.waitMs(lane) === 0);
       if (next === undefined) {
         this.#startLater();
@@ -121,7 +121,7 @@ export class PullQueue<K> {
       }
       this.#start(next);
     }
-    if (this.#sharesUnderWay === 0) this.#turns.end();
+    if (this.#weightInFlight === 0) this.#dutyCycle.end();
   }
 
   /** No lane may move now: goes on as soon as one may. */
@@ -136,62 +136,62 @@ export class PullQueue<K> {
     });
   }
 
-  #start({ key, rank }: Pull<K>): void {
+  #start({ key, priority }: Pull<K>): void {
     const { rates, work, onFatal } = this.#options;
-    const shares = Math.min(Math.max(1, Math.ceil(rank.bytes / bytesPerShare)), largestShare);
-    this.#sharesUnderWay += shares;
-    this.#running.set(key, { again: undefined });
-    rates.charge(rank.lane, rank.bytes);
-    let held = shares;
+    const weight = Math.min(Math.max(1, Math.ceil(priority.bytes / bytesPerWeight)), maxPullWeight);
+    this.#weightInFlight += weight;
+    this.#running.set(key, { requeued: undefined });
+    rates.charge(priority.lane, priority.bytes);
+    let heldWeight = weight;
     const release = () => {
-      this.#sharesUnderWay -= held;
-      held = 0;
-      if (this.#sharesUnderWay === 0) this.#turns.end();
+      this.#weightInFlight -= heldWeight;
+      heldWeight = 0;
+      if (this.#weightInFlight === 0) this.#dutyCycle.end();
     };
-    const moved = () => {
+    const onTransferred = () => {
       release();
       if (!this.#isClosed) this.#startReady();
     };
-    const finish = (againMs: number | undefined) => {
+    const finish = (retryMs: number | undefined) => {
       release();
-      this.#finish({ key, rank }, againMs);
+      this.#finish({ key, priority }, retryMs);
     };
-    work(key, rank, moved).then(finish, (error: unknown) => {
+    work(key, priority, onTransferred).then(finish, (error: unknown) => {
       finish(undefined);
       onFatal(error);
     });
   }
 
-  #finish({ key, rank }: Pull<K>, againMs: number | undefined): void {
-    const again = this.#running.get(key)?.again;
+  #finish({ key, priority }: Pull<K>, retryMs: number | undefined): void {
+    const requeued = this.#running.get(key)?.requeued;
     this.#running.delete(key);
     if (this.#isClosed) {
-      if (this.#running.size === 0) for (const resolve of this.#ended.splice(0)) resolve();
+      if (this.#running.size === 0) for (const resolve of this.#closeWaiters.splice(0)) resolve();
       return;
     }
-    if (again !== undefined) this.#ready.set(key, again);
-    else if (againMs !== undefined) {
+    if (requeued !== undefined) this.#ready.set(key, requeued);
+    else if (retryMs !== undefined) {
       const wake = () => {
-        this.#later.delete(key);
-        this.#ready.set(key, rank);
+        this.#retryTimers.delete(key);
+        this.#ready.set(key, priority);
         this.#startReady();
       };
-      this.#later.set(key, this.#options.clock.after(againMs, wake));
+      this.#retryTimers.set(key, this.#options.clock.after(retryMs, wake));
     }
     this.#startReady();
   }
 }
 
-export interface PullTurnsOptions {
+export interface PullDutyCycleOptions {
   readonly clock: Clock;
   /** Whether this node serves clients too. */
-  readonly besideClients: () => boolean;
+  readonly hasClientTraffic: () => boolean;
   /** A rest is over: more may begin. */
-  readonly onRested: () => void;
+  readonly onResume: () => void;
 }
 
 /** After a large replica that took minutes, too. */
-const longestRestMs = 500;
+const maxPauseMs = 500;
 
 /**
  * When replicas may begin to be made: beside clients in turns, after each of which the node rests for as long as the turn took.
@@ -202,40 +202,40 @@ const longestRestMs = 500;
  * So half of the time is the clients' own, however fast the machine is: where processors or disks are short a turn takes longer, and so
  * does the rest. And what begins together travels together, is synced together and told in one command.
  */
-export class PullTurns {
-  readonly #options: PullTurnsOptions;
+export class PullDutyCycle {
+  readonly #options: PullDutyCycleOptions;
   /** When the turn under way began. */
-  #beganMs: number | undefined;
-  #cancelRest: (() => void) | undefined;
+  #startedMs: number | undefined;
+  #cancelPause: (() => void) | undefined;
 
-  constructor(options: PullTurnsOptions) {
+  constructor(options: PullDutyCycleOptions) {
     this.#options = options;
   }
 
   /** Whether something may begin now; beside clients that begins a turn, and all that begins at once belongs to it. */
-  begin(): boolean {
-    const { clock, besideClients } = this.#options;
-    if (!besideClients()) return true;
-    if (this.#beganMs !== undefined || this.#cancelRest !== undefined) return false;
-    this.#beganMs = clock.monotonicMs();
+  tryStart(): boolean {
+    const { clock, hasClientTraffic } = this.#options;
+    if (!hasClientTraffic()) return true;
+    if (this.#startedMs !== undefined || this.#cancelPause !== undefined) return false;
+    this.#startedMs = clock.monotonicMs();
     return true;
   }
 
   /** Nothing is under way any more. */
   end(): void {
-    if (this.#beganMs === undefined) return;
-    const { clock, onRested } = this.#options;
-    const tookMs = clock.monotonicMs() - this.#beganMs;
-    this.#beganMs = undefined;
-    if (tookMs === 0) return;
-    this.#cancelRest = clock.after(Math.min(tookMs, longestRestMs), () => {
-      this.#cancelRest = undefined;
-      onRested();
+    if (this.#startedMs === undefined) return;
+    const { clock, onResume } = this.#options;
+    const durationMs = clock.monotonicMs() - this.#startedMs;
+    this.#startedMs = undefined;
+    if (durationMs === 0) return;
+    this.#cancelPause = clock.after(Math.min(durationMs, maxPauseMs), () => {
+      this.#cancelPause = undefined;
+      onResume();
     });
   }
 
   close(): void {
-    this.#beganMs = undefined;
-    this.#cancelRest?.();
+    this.#startedMs = undefined;
+    this.#cancelPause?.();
   }
 }

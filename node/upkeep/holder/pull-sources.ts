@@ -1,15 +1,15 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/types.ts";
-import type { UpkeepOptions } from "../options.ts";
-import { firstAlike, otherSources, presentSources, sourcesOf } from "../sources.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { bestRankedSources, otherSources, presentSources, sourcesOf } from "../sources.ts";
 
 /** Chooses from whom each replica is pulled, so that no holder has to serve them all. */
 export class PullSources {
-  readonly #options: Pick<UpkeepOptions, "self" | "gossip" | "replication">;
+  readonly #options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
   /** Pulls under way, by whom they come from. */
-  readonly #underWay = new Map<NodeId, number>();
-  constructor(options: Pick<UpkeepOptions, "self" | "gossip" | "replication">) {
+  readonly #inFlight = new Map<NodeId, number>();
+  constructor(options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">) {
     this.#options = options;
   }
 
@@ -23,13 +23,15 @@ export class PullSources {
     failures: number,
     pullFrom: (source: NodeId) => Promise<Result>,
   ): Promise<Result> {
-    const isOther = (node: NodeId) => node !== this.#options.self;
-    const holders = presentSources(this.#options, record).filter(isOther);
-    const others = otherSources(this.#options, record).filter(isOther);
-    const best = firstAlike(this.#options, holders).toSorted((one, other) => this.#load(one) - this.#load(other));
-    const inTurn = [...best, ...holders.slice(best.length)];
-    const round = Math.floor(failures / (inTurn.length + 1));
-    const source = inTurn[failures % (inTurn.length + 1)] ?? others[round % others.length] ?? inTurn[0];
+    const isPeer = (node: NodeId) => node !== this.#options.self;
+    const holders = presentSources(this.#options, record).filter(isPeer);
+    const others = otherSources(this.#options, record).filter(isPeer);
+    const best = bestRankedSources(this.#options, holders).toSorted(
+      (one, other) => this.#load(one) - this.#load(other),
+    );
+    const ordered = [...best, ...holders.slice(best.length)];
+    const round = Math.floor(failures / (ordered.length + 1));
+    const source = ordered[failures % (ordered.length + 1)] ?? others[round % others.length] ?? ordered[0];
     if (source === undefined) throw new DepositoError("not-enough-nodes", "no other node has this replica");
     return await this.#pullFrom(source, pullFrom);
   }
@@ -41,30 +43,30 @@ export class PullSources {
    */
   async search<Result>(record: FileRecord, pullFrom: (source: NodeId) => Promise<Result>): Promise<Result | undefined> {
     const { self, gossip } = this.#options;
-    const answering = sourcesOf(this.#options, record).filter((node) => node !== self && !gossip.isSilent(node));
-    let doubt: DepositoError | undefined;
-    for (const source of [self, ...answering]) {
+    const reachable = sourcesOf(this.#options, record).filter((node) => node !== self && !gossip.isSilent(node));
+    let inconclusiveError: DepositoError | undefined;
+    for (const source of [self, ...reachable]) {
       try {
         return await this.#pullFrom(source, pullFrom);
       } catch (error) {
         if (!(error instanceof DepositoError) || error.code === "not-enough-space") throw error;
-        if (error.code !== "blob-not-found" && error.code !== "blob-damaged") doubt = error;
+        if (error.code !== "blob-not-found" && error.code !== "blob-damaged") inconclusiveError = error;
       }
     }
-    if (doubt !== undefined) throw doubt;
+    if (inconclusiveError !== undefined) throw inconclusiveError;
     return undefined;
   }
 
   #load(node: NodeId): number {
-    return this.#underWay.get(node) ?? 0;
+    return this.#inFlight.get(node) ?? 0;
   }
 
   async #pullFrom<Result>(source: NodeId, pullFrom: (source: NodeId) => Promise<Result>): Promise<Result> {
-    this.#underWay.set(source, this.#load(source) + 1);
+    this.#inFlight.set(source, this.#load(source) + 1);
     try {
       return await pullFrom(source);
     } finally {
-      this.#underWay.set(source, this.#load(source) - 1);
+      this.#inFlight.set(source, this.#load(source) - 1);
     }
   }
 }

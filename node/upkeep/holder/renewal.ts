@@ -1,19 +1,19 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { readFileOf } from "../../catalog/tables.ts";
-import type { UpkeepOptions } from "../options.ts";
+import { readFileByBlob } from "../../catalog/tables.ts";
+import type { MaintenanceOptions } from "../options.ts";
 import { sourcesOf } from "../sources.ts";
 
 /**
  * Puts another holder's copy in the place of a replica that this node's disk does not show. Nothing is known of its bytes, so no loss
  * is reported, and it stays until the copy is verified and synced. Whether it was renewed.
  */
-export async function renewReplica(
-  options: Pick<UpkeepOptions, "self" | "gossip" | "replication" | "holder" | "logger">,
+export async function replaceUnreadableReplica(
+  options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "logger">,
   blobId: BlobId,
 ): Promise<boolean> {
   const { self, replication, holder, logger } = options;
-  const record = readFileOf(replication.catalog, blobId);
+  const record = readFileByBlob(replication.catalog, blobId);
   if (record === undefined) return false;
   for (const node of sourcesOf(options, record).filter((source) => source !== self)) {
     try {

@@ -25,30 +25,30 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { stayingMembers } from "../../catalog/members.ts";
-import { readFileOf } from "../../catalog/tables.ts";
-import type { BlobFacts, FileRecord, MemberRecord } from "../../catalog/types.ts";
+import { readFileByBlob } from "../../catalog/tables.ts";
+import type { BlobInfo, FileRecord, MemberRecord } from "../../catalog/types.ts";
 import { inParallel } from "../../storage/blobs/parallel.ts";
-import type { UpkeepOptions } from "../options.ts";
+import type { MaintenanceOptions } from "../options.ts";
 import { presentSources } from "../sources.ts";
-import type { OwnProofs } from "./own-proofs.ts";
+import type { LocalProver } from "./own-proofs.ts";
 
 export interface ReplicaProofsOptions
-  extends Pick<UpkeepOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger"> {
-  readonly own: Pick<OwnProofs, "prove">;
+  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger"> {
+  readonly localProver: Pick<LocalProver, "prove">;
 }
 
 /** Replicas of up to this size are proved many at a time; a question about a larger one may last. */
 const smallBytes = 1024 * 1024;
 /** So many times as long as a disk tried in vain to show a replica, it is left alone with it: its clients waited, too. */
-const restAfterUnreadable = 10;
-const longestRestMs = 3_600_000;
+const unreadableBackoffFactor = 10;
+const maxBackoffMs = 3_600_000;
 const maxUnreadable = 65_536;
 
 export class ReplicaProofs {
   readonly #options: ReplicaProofsOptions;
   readonly #closing = new AbortController();
   /** Until when a holder is not asked again about a replica that its disk did not show. */
-  readonly #unreadable = new Map<string, number>();
+  readonly #backoffUntilMs = new Map<string, number>();
 
   constructor(options: ReplicaProofsOptions) {
     this.#options = options;
@@ -60,21 +60,21 @@ export class ReplicaProofs {
    * that was looked up, perhaps again before it has ended, and must itself look up there whether the copies are still to go. At most
    * `maxBlobsPerRead` at a time.
    */
-  async ofOthers(
+  async deleteWhenProven(
     node: NodeId,
     blobIds: readonly BlobId[],
-    destroy: (free: readonly BlobId[]) => Promise<void>,
+    destroy: (deletable: readonly BlobId[]) => Promise<void>,
   ): Promise<void> {
     const { replication } = this.#options;
-    const files = blobIds.flatMap((blobId) => readFileOf(replication.catalog, blobId) ?? []);
-    const unnamed = blobIds.filter((blobId) => !files.some(({ blob }) => blob.blobId === blobId));
-    if (unnamed.length > 0) await destroy(unnamed);
+    const files = blobIds.flatMap((blobId) => readFileByBlob(replication.catalog, blobId) ?? []);
+    const unreferenced = blobIds.filter((blobId) => !files.some(({ blob }) => blob.blobId === blobId));
+    if (unreferenced.length > 0) await destroy(unreferenced);
     await this.#prove(files, node, async (blobs, prover) => {
-      const free = blobs.filter((blobId) => {
-        const file = readFileOf(replication.catalog, blobId);
+      const deletable = blobs.filter((blobId) => {
+        const file = readFileByBlob(replication.catalog, blobId);
         return file === undefined || this.#isKeptBy(file, prover);
       });
-      if (free.length > 0) await destroy(free);
+      if (deletable.length > 0) await destroy(deletable);
     });
   }
 
@@ -89,20 +89,20 @@ export class ReplicaProofs {
     except: NodeId,
     onProved: (blobIds: readonly BlobId[], prover: NodeId) => Promise<void>,
   ): Promise<void> {
-    const able = this.#keepers().map(({ id }) => id);
+    const eligible = this.#eligibleProvers().map(({ id }) => id);
     const proved = new Set<BlobId>();
-    let open = files.map((file) => ({
+    let unproven = files.map((file) => ({
       blob: file.blob,
       holders: presentSources(this.#options, file).filter(
-        (node) => node !== except && able.includes(node) && !this.#isLeftAlone(node, file.blob),
+        (node) => node !== except && eligible.includes(node) && !this.#isBackingOff(node, file.blob),
       ),
     }));
-    for (let turn = 0; open.length > 0; turn += 1) {
-      open = open.filter(({ blob, holders }) => !proved.has(blob.blobId) && holders.length > turn);
-      const asked = Map.groupBy(open, ({ holders }) => holders[turn] as NodeId);
-      await inParallel([...asked], asked.size, async ([node, some]) => {
-        for (const blobs of questionsOf(some.map(({ blob }) => blob))) {
-          const blobIds = await this.#ask(node, blobs);
+    for (let attempt = 0; unproven.length > 0; attempt += 1) {
+      unproven = unproven.filter(({ blob, holders }) => !proved.has(blob.blobId) && holders.length > attempt);
+      const byHolder = Map.groupBy(unproven, ({ holders }) => holders[attempt] as NodeId);
+      await inParallel([...byHolder], byHolder.size, async ([node, assigned]) => {
+        for (const blobs of proofBatchesOf(assigned.map(({ blob }) => blob))) {
+          const blobIds = await this.#requestProof(node, blobs);
           for (const blobId of blobIds) proved.add(blobId);
           await onProved(blobIds, node);
         }
@@ -111,20 +111,20 @@ export class ReplicaProofs {
   }
 
   /** Those of which the node has read every byte. */
-  async #ask(node: NodeId, blobs: readonly BlobFacts[]): Promise<readonly BlobId[]> {
-    const { self, own, peers, clock, logger, replication } = this.#options;
+  async #requestProof(node: NodeId, blobs: readonly BlobInfo[]): Promise<readonly BlobId[]> {
+    const { self, localProver, peers, clock, logger, replication } = this.#options;
     const { signal } = this.#closing;
     try {
       signal.throwIfAborted();
       // Else the holder would read all of it again and again, in vain.
       await replication.barrier();
-      const beganMs = clock.monotonicMs();
-      const areSound = await (node === self ? own.prove(blobs, signal) : peers.prove(node, blobs, signal));
-      const unreadable = blobs.filter((_, at) => areSound[at] === null);
-      this.#leaveAlone(node, unreadable, clock.monotonicMs() - beganMs);
+      const startedMs = clock.monotonicMs();
+      const verdicts = await (node === self ? localProver.prove(blobs, signal) : peers.verify(node, blobs, signal));
+      const unreadable = blobs.filter((_, index) => verdicts[index] === null);
+      this.#backOff(node, unreadable, clock.monotonicMs() - startedMs);
       // A node that was cut off, or slept, does not know yet what became of the holder since.
       await replication.barrier();
-      return blobs.flatMap(({ blobId }, at) => (areSound[at] === true ? blobId : []));
+      return blobs.flatMap(({ blobId }, index) => (verdicts[index] === true ? blobId : []));
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
       logger.debug({ holder: node, err: error }, "a holder could not prove its replicas");
@@ -132,37 +132,37 @@ export class ReplicaProofs {
     }
   }
 
-  #leaveAlone(node: NodeId, blobs: readonly BlobFacts[], tookMs: number): void {
-    const untilMs = this.#options.clock.monotonicMs() + Math.min(restAfterUnreadable * tookMs, longestRestMs);
+  #backOff(node: NodeId, blobs: readonly BlobInfo[], durationMs: number): void {
+    const untilMs = this.#options.clock.monotonicMs() + Math.min(unreadableBackoffFactor * durationMs, maxBackoffMs);
     for (const { blobId } of blobs) {
       // Most may be of files that are not asked about any more.
-      if (this.#unreadable.size >= maxUnreadable) this.#unreadable.clear();
-      this.#unreadable.set(`${node} ${blobId}`, untilMs);
+      if (this.#backoffUntilMs.size >= maxUnreadable) this.#backoffUntilMs.clear();
+      this.#backoffUntilMs.set(`${node} ${blobId}`, untilMs);
     }
   }
 
-  #isLeftAlone(node: NodeId, { blobId }: BlobFacts): boolean {
+  #isBackingOff(node: NodeId, { blobId }: BlobInfo): boolean {
     const replica = `${node} ${blobId}`;
-    const untilMs = this.#unreadable.get(replica) ?? Number.NEGATIVE_INFINITY;
+    const untilMs = this.#backoffUntilMs.get(replica) ?? Number.NEGATIVE_INFINITY;
     if (this.#options.clock.monotonicMs() < untilMs) return true;
-    this.#unreadable.delete(replica);
+    this.#backoffUntilMs.delete(replica);
     return false;
   }
 
   /** Whether that node's replica still counts, and it is not about to lose it. */
   #isKeptBy({ holders }: FileRecord, node: NodeId): boolean {
     const isPresent = holders.some((holder) => holder.node === node && holder.state === "present");
-    return isPresent && this.#keepers().some(({ id }) => id === node);
+    return isPresent && this.#eligibleProvers().some(({ id }) => id === node);
   }
 
   /** The nodes whose proof counts. */
-  #keepers(): readonly MemberRecord[] {
+  #eligibleProvers(): readonly MemberRecord[] {
     return stayingMembers(this.#options.replication.members()).filter(({ away }) => !away);
   }
 }
 
 /** Small replicas together, each large one alone. */
-function questionsOf(blobs: readonly BlobFacts[]): readonly (readonly BlobFacts[])[] {
+function proofBatchesOf(blobs: readonly BlobInfo[]): readonly (readonly BlobInfo[])[] {
   const small = blobs.filter(({ sizeBytes }) => sizeBytes <= smallBytes);
   const large = blobs.filter(({ sizeBytes }) => sizeBytes > smallBytes);
   return [...(small.length > 0 ? [small] : []), ...large.map((blob) => [blob])];

@@ -4,22 +4,22 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/logger.ts";
-import { memberInLife } from "../../catalog/members.ts";
+import { memberInEpoch } from "../../catalog/members.ts";
 import { refusalError } from "../../catalog/refusal-error.ts";
 import { readLastReport, readMembers } from "../../catalog/tables.ts";
 import type { ReplicaReport } from "../../catalog/types.ts";
-import { olderCopyError } from "../../consensus/own-start.ts";
+import { staleDirectoryError } from "../../consensus/own-start.ts";
 import type { Replication } from "../../consensus/types.ts";
-import type { OwnDisk } from "../types.ts";
+import type { LocalDisk } from "../types.ts";
 
 /** Reports that one command carries at most. */
-const reportsAtOnce = 256;
+const maxReportsPerCommand = 256;
 /** From one command to the next, at least, unless there are that many: each costs every node more than a report in it does. */
-const gatherMs = 200;
+const batchWindowMs = 200;
 /** After a proposal without an answer, the same reports are proposed again this much later. */
 const retryMs = 500;
 
-interface Waiting {
+interface Waiter {
   /** Undefined: only to be heard. */
   readonly report: ReplicaReport | undefined;
   readonly resolve: () => void;
@@ -33,25 +33,25 @@ interface Waiting {
  * Each start of the node is known by its reports. So an older copy of its data directory, a snapshot that was put back, is told
  * by a report of a later start: it would count on replicas that it does not have, and nothing that it reports would be taken.
  */
-export class ReplicaReports {
+export class ReplicaReporter {
   readonly #self: NodeId;
   readonly #replication: Replication;
-  readonly #holder: Pick<OwnDisk, "lastStaged">;
+  readonly #holder: Pick<LocalDisk, "lastStaged">;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #onFatal: (error: unknown) => void;
-  #waiting: Waiting[] = [];
+  #waiting: Waiter[] = [];
   #isProposing = false;
   readonly #closing = new AbortController();
   /** Set while nothing is proposed: others gather. */
   #cancelPause: (() => void) | undefined;
-  #lastMs = Number.NEGATIVE_INFINITY;
-  #begun: Promise<void> | undefined;
+  #lastFlushMs = Number.NEGATIVE_INFINITY;
+  #startAnnounced: Promise<void> | undefined;
 
   constructor(options: {
     readonly self: NodeId;
     readonly replication: Replication;
-    readonly holder: Pick<OwnDisk, "lastStaged">;
+    readonly holder: Pick<LocalDisk, "lastStaged">;
     readonly clock: Clock;
     readonly logger: Logger;
     /** Told `data-directory-foreign` when this is an older copy of the node's directory, and `storage-failed`. */
@@ -71,10 +71,10 @@ export class ReplicaReports {
   }
 
   #add(report: ReplicaReport | undefined): Promise<void> {
-    if (this.#closing.signal.aborted) return Promise.reject(stopping());
+    if (this.#closing.signal.aborted) return Promise.reject(stoppingError());
     return new Promise((resolve, reject) => {
       this.#waiting.push({ report, resolve, reject });
-      this.#propose();
+      this.#flushIfDue();
     });
   }
 
@@ -83,19 +83,19 @@ export class ReplicaReports {
    * a report might tell of it. It waits its turn: a command that overtook another would make that one late.
    * @throws {DepositoError} `no-quorum` when closed before.
    */
-  begin(): Promise<void> {
-    this.#begun ??= this.#add(undefined);
-    return this.#begun;
+  announceStart(): Promise<void> {
+    this.#startAnnounced ??= this.#add(undefined);
+    return this.#startAnnounced;
   }
 
   /** Reports that are not decided yet are made again by the next run of this node. */
   close(): void {
-    this.#closing.abort(stopping());
+    this.#closing.abort(stoppingError());
     this.#cancelPause?.();
-    for (const { reject } of this.#waiting.splice(0)) reject(stopping());
+    for (const { reject } of this.#waiting.splice(0)) reject(stoppingError());
   }
 
-  #propose(): void {
+  #flushIfDue(): void {
     if (
       this.#isProposing ||
       this.#closing.signal.aborted ||
@@ -104,17 +104,17 @@ export class ReplicaReports {
     )
       return;
     const nowMs = this.#clock.monotonicMs();
-    const waitMs = this.#lastMs + gatherMs - nowMs;
-    if (waitMs > 0 && this.#waiting.length < reportsAtOnce) return this.#pause(waitMs);
-    this.#lastMs = nowMs;
+    const waitMs = this.#lastFlushMs + batchWindowMs - nowMs;
+    if (waitMs > 0 && this.#waiting.length < maxReportsPerCommand) return this.#pause(waitMs);
+    this.#lastFlushMs = nowMs;
     this.#isProposing = true;
-    void this.#send(this.#waiting.splice(0, reportsAtOnce));
+    void this.#send(this.#waiting.splice(0, maxReportsPerCommand));
   }
 
-  async #send(batch: readonly Waiting[]): Promise<void> {
+  async #send(batch: readonly Waiter[]): Promise<void> {
     const reports = batch.flatMap(({ report }) => report ?? []);
     try {
-      await this.#order(reports);
+      await this.#proposeReports(reports);
       for (const { resolve } of batch) resolve();
     } catch (error) {
       if (hasCode(error, "data-directory-foreign") || hasCode(error, "storage-failed")) {
@@ -125,19 +125,19 @@ export class ReplicaReports {
       else for (const { reject } of batch) reject(error);
     }
     this.#isProposing = false;
-    this.#propose();
+    this.#flushIfDue();
   }
 
-  async #order(reports: readonly ReplicaReport[]): Promise<void> {
+  async #proposeReports(reports: readonly ReplicaReport[]): Promise<void> {
     // An older catalog does not know yet what else this node has reported.
     await unlessAborted(this.#closing.signal, this.#replication.caughtUp);
-    const { life, ownStart } = this.#replication;
-    this.#refuseOlderCopy();
-    const position = await ownStart.nextPosition();
+    const { epoch, startCounter } = this.#replication;
+    this.#rejectStaleDirectory();
+    const position = await startCounter.nextPosition();
     const outcome = await this.#replication.propose({
       type: "report-replicas",
       node: this.#self,
-      life,
+      life: epoch,
       position,
       reports,
     });
@@ -149,16 +149,16 @@ export class ReplicaReports {
    * Where the copy was made while the node ran, and it was not started since, the fence may tell: none is ordered behind what was staged.
    * @throws {DepositoError} `data-directory-foreign`
    */
-  #refuseOlderCopy(): void {
-    const { catalog, life, ownStart } = this.#replication;
-    const fence = memberInLife(readMembers(catalog), this.#self, life)?.collectionFence ?? 0;
-    if (ownStart.isOlderThan(readLastReport(catalog, this.#self), life) || fence > this.#holder.lastStaged)
-      throw olderCopyError(this.#self);
+  #rejectStaleDirectory(): void {
+    const { catalog, epoch, startCounter } = this.#replication;
+    const fence = memberInEpoch(readMembers(catalog), this.#self, epoch)?.collectionFence ?? 0;
+    if (startCounter.isOlderThan(readLastReport(catalog, this.#self), epoch) || fence > this.#holder.lastStaged)
+      throw staleDirectoryError(this.#self);
   }
 
-  #retry(batch: readonly Waiting[], error: Error): void {
+  #retry(batch: readonly Waiter[], error: Error): void {
     if (this.#closing.signal.aborted) {
-      for (const { reject } of batch) reject(stopping());
+      for (const { reject } of batch) reject(stoppingError());
       return;
     }
     this.#logger.info({ reports: batch.length, err: error }, "replica reports are proposed again");
@@ -169,11 +169,11 @@ export class ReplicaReports {
   #pause(delayMs: number): void {
     this.#cancelPause = this.#clock.after(delayMs, () => {
       this.#cancelPause = undefined;
-      this.#propose();
+      this.#flushIfDue();
     });
   }
 }
 
-function stopping(): DepositoError {
+function stoppingError(): DepositoError {
   return new DepositoError("no-quorum", "this node is stopping");
 }

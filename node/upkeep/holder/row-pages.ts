@@ -1,23 +1,23 @@
-import type { Pace } from "../../base/spare-time.ts";
+import type { Throttle } from "../../base/spare-time.ts";
 import type { KeyRange } from "../../catalog/key-space.ts";
 import { keyAfter } from "../../catalog/keys.ts";
 import type { Row } from "../../catalog/tables.ts";
 import type { Replication } from "../../consensus/types.ts";
 
 /** Few enough for a piece of some milliseconds. */
-const rowsAtOnce = 256;
+const pageRows = 256;
 
 /** The catalog that is applied at each moment, and when there is time to read it. */
-export interface PacedCatalog {
+export interface ThrottledCatalog {
   readonly replication: Pick<Replication, "catalog">;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
 }
 
 /** Which rows, and what is made of each; undefined: it is passed over. */
-export interface RowWalk<Found> {
+export interface RowScan<Item> {
   readonly signal: AbortSignal;
   readonly range: KeyRange;
-  readonly read: (row: Row) => Found | undefined;
+  readonly read: (row: Row) => Item | undefined;
 }
 
 /**
@@ -25,15 +25,15 @@ export interface RowWalk<Found> {
  * read when it is asked for.
  * @throws {DepositoError} `no-quorum` when the catalog is closed, `catalog-damaged`; the signal's reason
  */
-export async function* pagesOfRows<Found>(
-  { replication, pace }: PacedCatalog,
-  { signal, range, read }: RowWalk<Found>,
-): AsyncGenerator<readonly Found[], void, void> {
+export async function* throttledScan<Item>(
+  { replication, throttle }: ThrottledCatalog,
+  { signal, range, read }: RowScan<Item>,
+): AsyncGenerator<readonly Item[], void, void> {
   for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
-    const bounds = { from, before: range.before, limit: rowsAtOnce };
-    const page = await pace.piece(signal, async () => {
+    const bounds = { from, before: range.before, limit: pageRows };
+    const page = await throttle.run(signal, async () => {
       const rows = await replication.catalog.range(bounds);
-      const last = rows.length < rowsAtOnce ? undefined : rows.at(-1);
+      const last = rows.length < pageRows ? undefined : rows.at(-1);
       return { found: rows.flatMap((row) => read(row) ?? []), next: last && keyAfter(last.key) };
     });
     if (page.found.length > 0) yield page.found;

@@ -1,33 +1,33 @@
-import { pause } from "../../base/aborting.ts";
+import { sleep } from "../../base/aborting.ts";
 import type { DepositoError } from "../../base/errors.ts";
-import { Rounds } from "../../base/rounds.ts";
-import type { Pace } from "../../base/spare-time.ts";
+import { PeriodicTask } from "../../base/rounds.ts";
+import type { Throttle } from "../../base/spare-time.ts";
 import { taskRange } from "../../catalog/keys.ts";
 import { type Row, taskOfRow } from "../../catalog/tables.ts";
 import type { TaskRow } from "../../catalog/types.ts";
 import type { Replication } from "../../consensus/types.ts";
-import type { UpkeepOptions } from "../options.ts";
-import type { LostSearch } from "./lost-search.ts";
-import { pagesOfRows } from "./row-pages.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import type { LostFileSearch } from "./lost-search.ts";
+import { throttledScan } from "./row-pages.ts";
 
 /** Between the end of one scan and the next, at least; and at least as long as the scan took. */
 const minPauseMs = 30_000;
 /** While those who look after the tasks have no room for more. */
-const crowdedMs = 1000;
+const retryMs = 1000;
 
-export interface HolderScanOptions extends Pick<UpkeepOptions, "self" | "clock" | "logger" | "onFatal"> {
+export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "clock" | "logger" | "onFatal"> {
   readonly replication: Pick<Replication, "catalog" | "totals">;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
 }
 
-type Search = Pick<LostSearch, "isDue" | "begin" | "again">;
-const noSearch: Search = { isDue: () => false, begin: () => undefined, again: () => undefined };
+type Search = Pick<LostFileSearch, "isDue" | "markStarted" | "reschedule">;
+const noSearch: Search = { isDue: () => false, markStarted: () => undefined, reschedule: () => undefined };
 
 /** When the tasks of one kind are read next. */
-interface Turn {
+interface ScanSchedule {
   readonly state: TaskRow["state"];
   dueMs: number;
-  isAskedFor: boolean;
+  isRequested: boolean;
 }
 
 /**
@@ -35,83 +35,85 @@ interface Turn {
  * mostly. The catalog counts the tasks, so that they are read only where there are any. Each kind is read for itself: what is
  * to be made does not wait until millions of replicas are deleted.
  */
-export class HolderScan {
-  readonly #options: HolderScanOptions;
-  readonly #note: (row: TaskRow, isSearch: boolean) => boolean;
+export class TaskScanner {
+  readonly #options: TaskScannerOptions;
+  readonly #enqueue: (row: TaskRow, isSearch: boolean) => boolean;
   readonly #search: Search;
-  readonly #turns: readonly Turn[];
-  readonly #rounds: readonly Rounds[];
+  readonly #schedules: readonly ScanSchedule[];
+  readonly #loops: readonly PeriodicTask[];
 
   /**
-   * `note` takes a task, or answers false when it has no room for it now; when `search` is due, all that are to be made are
+   * `enqueue` takes a task, or answers false when it has no room for it now; when `search` is due, all that are to be made are
    * read with `isSearch`.
    */
   constructor(
-    options: HolderScanOptions,
-    note: (row: TaskRow, isSearch: boolean) => boolean,
+    options: TaskScannerOptions,
+    enqueue: (row: TaskRow, isSearch: boolean) => boolean,
     search: Search = noSearch,
   ) {
     const { clock, logger, onFatal } = options;
     this.#options = options;
-    this.#note = note;
+    this.#enqueue = enqueue;
     this.#search = search;
-    this.#turns = (["missing", "doomed"] as const).map((state) => ({ state, dueMs: 0, isAskedFor: true }));
+    this.#schedules = (["missing", "doomed"] as const).map((state) => ({ state, dueMs: 0, isRequested: true }));
     const onFailure = (error: DepositoError) => {
       logger.info({ err: error }, "the tasks of this node could not be read to the end; they are read again later");
-      return crowdedMs;
+      return retryMs;
     };
-    this.#rounds = this.#turns.map(
-      (turn) => new Rounds({ clock, round: (signal) => this.#round(turn, signal), onFailure, onFatal }),
+    this.#loops = this.#schedules.map(
+      (schedule) =>
+        new PeriodicTask({ clock, runOnce: (signal) => this.#runPass(schedule, signal), onFailure, onFatal }),
     );
   }
 
   start(): void {
-    for (const rounds of this.#rounds) rounds.start();
+    for (const loop of this.#loops) loop.start();
   }
 
   /** A task of this kind, or perhaps of any, had to be passed over: do not wait for the regular time. */
-  soon(state?: TaskRow["state"]): void {
-    for (const turn of this.#turns) if (state === undefined || state === turn.state) turn.isAskedFor = true;
+  requestScan(state?: TaskRow["state"]): void {
+    for (const schedule of this.#schedules)
+      if (state === undefined || state === schedule.state) schedule.isRequested = true;
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#rounds.map((rounds) => rounds.close()));
+    await Promise.all(this.#loops.map((loop) => loop.close()));
   }
 
-  async #round(turn: Turn, signal: AbortSignal): Promise<number> {
+  async #runPass(schedule: ScanSchedule, signal: AbortSignal): Promise<number> {
     const { clock } = this.#options;
-    const beganMs = clock.monotonicMs();
-    const isSearch = turn.state === "missing" && this.#search.isDue();
-    if (!turn.isAskedFor && !isSearch && beganMs < turn.dueMs) return crowdedMs;
-    turn.isAskedFor = false;
-    if (isSearch) this.#search.begin();
+    const startedMs = clock.monotonicMs();
+    const isSearch = schedule.state === "missing" && this.#search.isDue();
+    if (!schedule.isRequested && !isSearch && startedMs < schedule.dueMs) return retryMs;
+    schedule.isRequested = false;
+    if (isSearch) this.#search.markStarted();
     try {
-      if (this.#isAnythingToDo(turn)) await this.#scan(turn, isSearch, signal);
+      if (this.#hasTasks(schedule)) await this.#scan(schedule, isSearch, signal);
     } catch (error) {
-      if (isSearch) this.#search.again();
+      if (isSearch) this.#search.reschedule();
       throw error;
     } finally {
       const nowMs = clock.monotonicMs();
-      turn.dueMs = nowMs + Math.max(minPauseMs, nowMs - beganMs);
+      schedule.dueMs = nowMs + Math.max(minPauseMs, nowMs - startedMs);
     }
-    return crowdedMs;
+    return retryMs;
   }
 
-  async #scan({ state }: Turn, isSearch: boolean, signal: AbortSignal): Promise<void> {
+  async #scan({ state }: ScanSchedule, isSearch: boolean, signal: AbortSignal): Promise<void> {
     const { clock, self } = this.#options;
     const range = taskRange(self, undefined);
     const read = (row: Row) => {
       const task = taskOfRow(row);
       return task.state === state ? task : undefined;
     };
-    for await (const tasks of pagesOfRows(this.#options, { signal, range, read }))
+    for await (const tasks of throttledScan(this.#options, { signal, range, read }))
       for (const task of tasks) {
-        while (!signal.aborted && !this.#note(task, isSearch)) await pause(clock, crowdedMs, signal);
+        while (!signal.aborted && !this.#enqueue(task, isSearch)) await sleep(clock, retryMs, signal);
         if (signal.aborted) return;
       }
   }
 
-  #isAnythingToDo({ state }: Turn): boolean {
+  #hasTasks({ state }: ScanSchedule): boolean {
     const { replication, self } = this.#options;
     return (replication.totals().nodes.get(self)?.[state] ?? 0) > 0;
   }

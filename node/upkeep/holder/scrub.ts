@@ -8,46 +8,46 @@
  * whole time, and a node that was down catches up as fast as repair may read. Two rounds fit into the interval: so what was
  * read at the start of one is never older than that before the next one has read it again, wherever it stands.
  */
-import { pause } from "../../base/aborting.ts";
-import { ByteRate } from "../../base/byte-rate.ts";
+import { sleep } from "../../base/aborting.ts";
+import { ByteThrottle } from "../../base/byte-rate.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { Rounds } from "../../base/rounds.ts";
-import { atOnce, type Pace } from "../../base/spare-time.ts";
+import { PeriodicTask } from "../../base/rounds.ts";
+import { type Throttle, unthrottled } from "../../base/spare-time.ts";
 import { blobRange } from "../../catalog/keys.ts";
 import { blobOfRow, type Row, readBlob } from "../../catalog/tables.ts";
-import type { BlobFacts } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/types.ts";
 import type { LostReplica } from "../../storage/holder.ts";
-import type { CatalogSnapshot, ScrubProgress, ScrubRecord } from "../../storage/types.ts";
-import type { UpkeepOptions } from "../options.ts";
+import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
+import type { MaintenanceOptions } from "../options.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
-import { placeOf } from "../verified-at.ts";
+import { idFraction } from "../verified-at.ts";
 import { checkCatalog } from "./catalog-check.ts";
-import { showScrub } from "./metrics.ts";
-import { pagesOfRows } from "./row-pages.ts";
+import { createScrubMetrics } from "./metrics.ts";
+import { throttledScan } from "./row-pages.ts";
 
 /** How much of the interval a round takes; the rest is for reads that take long. */
 const roundShare = 0.45;
 const retryMs = 5000;
 const saveEveryMs = 30_000;
 /** Timers of the runtime do not go beyond weeks. */
-const longestPauseMs = 3_600_000;
+const maxPauseMs = 3_600_000;
 /** What one look at a replica costs beside its bytes. */
-const lookBytes = 4096;
+const checkOverheadBytes = 4096;
 
 export interface ScrubOptions
   extends Pick<
-    UpkeepOptions,
+    MaintenanceOptions,
     "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "onFatal"
   > {
-  readonly pace: Pace;
+  readonly throttle: Throttle;
   /** The applied catalog as it stands now; must be closed. */
-  readonly frozenCatalog: () => Promise<CatalogSnapshot>;
-  readonly record: ScrubRecord;
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly record: ScrubProgressStore;
   /** False when too much waits to be mended already: it must be told again. */
   readonly reportLost: (lost: LostReplica) => boolean;
   /** Puts another holder's copy in the place of a replica that the disk does not show; whether there was one. */
-  readonly renew: (blobId: BlobId) => Promise<boolean>;
+  readonly replaceUnreadable: (blobId: BlobId) => Promise<boolean>;
   /**
    * Set when the catalog came from a backup, so that the disk may not be as it says: everything is read once,
    * as fast as repair may, and then this is called.
@@ -58,21 +58,21 @@ export interface ScrubOptions
 /** Verifies this node's replicas and its catalog in rounds, from `start` to `close`. */
 export class Scrub {
   readonly #options: ScrubOptions;
-  readonly #rate: ByteRate;
-  readonly #metrics: ReturnType<typeof showScrub>;
-  readonly #rounds: Rounds;
+  readonly #rate: ByteThrottle;
+  readonly #metrics: ReturnType<typeof createScrubMetrics>;
+  readonly #loop: PeriodicTask;
   #progress: ScrubProgress;
   /** When the round began, on the monotonic clock. */
-  #beganMs: number;
+  #startedMs: number;
   #savedMs: number;
-  #isHasty: boolean;
+  #isUrgent: boolean;
 
   constructor(options: ScrubOptions) {
     const { clock, logger, repair, record, onCompared, metrics, onFatal } = options;
     this.#options = options;
-    this.#rounds = new Rounds({
+    this.#loop = new PeriodicTask({
       clock,
-      round: (signal) => this.#round(signal),
+      runOnce: (signal) => this.#runRound(signal),
       onFailure: (error) => {
         if (error.code === "catalog-damaged") throw error;
         logger.info({ err: error }, "the scrub was interrupted; it goes on where it was");
@@ -80,17 +80,17 @@ export class Scrub {
       },
       onFatal,
     });
-    this.#rate = new ByteRate(clock, repair.maxMiBPerSecond);
+    this.#rate = new ByteThrottle(clock, repair.maxMiBPerSecond);
     const wallMs = clock.wallMs();
-    this.#isHasty = onCompared !== undefined;
-    this.#progress = (this.#isHasty ? undefined : record.found) ?? firstRound(wallMs);
+    this.#isUrgent = onCompared !== undefined;
+    this.#progress = (this.#isUrgent ? undefined : record.saved) ?? firstRound(wallMs);
     const { cursor, roundStartedAt } = this.#progress;
     // A wall clock that was set back must not make the round longer: what stands at the cursor was not read before its turn.
-    const leastMs = cursor === undefined ? 0 : this.#roundMs * placeOf(cursor);
-    const passedMs = Math.max(leastMs, wallMs - roundStartedAt);
-    this.#beganMs = clock.monotonicMs() - passedMs;
+    const minElapsedMs = cursor === undefined ? 0 : this.#roundMs * idFraction(cursor);
+    const elapsedMs = Math.max(minElapsedMs, wallMs - roundStartedAt);
+    this.#startedMs = clock.monotonicMs() - elapsedMs;
     this.#savedMs = clock.monotonicMs();
-    this.#metrics = showScrub(metrics, { progress: () => this.#progress, clock });
+    this.#metrics = createScrubMetrics(metrics, { progress: () => this.#progress, clock });
   }
 
   get progress(): ScrubProgress {
@@ -98,52 +98,52 @@ export class Scrub {
   }
 
   start(): void {
-    this.#rounds.start();
+    this.#loop.start();
   }
 
   async close(): Promise<void> {
     this.#rate.close();
-    await this.#rounds.close();
+    await this.#loop.close();
     await this.#options.record.save(this.#progress);
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    await this.#readAll(signal);
-    if (!signal.aborted && this.#isHasty) await this.#options.onCompared?.();
+  async #runRound(signal: AbortSignal): Promise<number> {
+    await this.#verifyRemaining(signal);
+    if (!signal.aborted && this.#isUrgent) await this.#options.onCompared?.();
     if (!signal.aborted) await this.#nextRound(signal);
     return 0;
   }
 
   /** Goes on behind the cursor, to the end. */
-  async #readAll(signal: AbortSignal): Promise<void> {
+  async #verifyRemaining(signal: AbortSignal): Promise<void> {
     const { replication, self } = this.#options;
     // What is to be known soon does not wait for spare time.
-    const pace = this.#isHasty ? atOnce : this.#options.pace;
+    const throttle = this.#isUrgent ? unthrottled : this.#options.throttle;
     const { cursor: after } = this.#progress;
-    if (after === undefined) await this.#checkCatalog(pace, signal);
+    if (after === undefined) await this.#checkCatalog(throttle, signal);
     const read = (row: Row) => {
       const { blob, present } = blobOfRow(row);
       return present.includes(self) ? blob : undefined;
     };
-    for await (const blobs of pagesOfRows({ replication, pace }, { signal, range: blobRange(after), read }))
+    for await (const blobs of throttledScan({ replication, throttle }, { signal, range: blobRange(after), read }))
       for (const blob of blobs) {
-        await this.#until(this.#dueMs(blob.blobId), signal);
+        await this.#sleepUntil(this.#dueMs(blob.blobId), signal);
         if (signal.aborted) return;
         // Long after its page was read: what was given up or lost meanwhile is looked after already.
         if (readBlob(replication.catalog, blob.blobId)?.present.includes(self) === true) {
           const condition = await this.#check(blob);
-          if (condition === "stopped" || !(await this.#rate.take(lookBytes))) return;
+          if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
           this.#metrics.checked(condition, blob.sizeBytes);
-          if (condition === "unreadable") await this.#renew(blob);
+          if (condition === "unreadable") await this.#replaceUnreadable(blob);
           else if (condition !== "sound") await this.#report({ blobId: blob.blobId, how: condition }, signal);
         }
-        await this.#passed(blob.blobId);
+        await this.#advanceCursor(blob.blobId);
       }
   }
 
-  async #check(blob: BlobFacts): Promise<ReplicaCondition | "unreadable"> {
+  async #check(blob: BlobInfo): Promise<ReplicaCondition | "unreadable"> {
     try {
-      return await checkReplica(this.#options.holder, blob, (bytes) => this.#rate.take(bytes));
+      return await checkReplica(this.#options.holder, blob, (bytes) => this.#rate.acquire(bytes));
     } catch (error) {
       if (!hasCode(error, "storage-unreadable")) throw error;
       return "unreadable";
@@ -151,16 +151,16 @@ export class Scrub {
   }
 
   /** Where that does not succeed, the next round looks at it again. */
-  async #renew({ blobId, sizeBytes }: BlobFacts): Promise<void> {
-    if (!(await this.#rate.take(sizeBytes))) return;
-    const isRenewed = await this.#options.renew(blobId);
+  async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo): Promise<void> {
+    if (!(await this.#rate.acquire(sizeBytes))) return;
+    const isRenewed = await this.#options.replaceUnreadable(blobId);
     this.#options.logger.warn({ blob: blobId, isRenewed }, "the disk does not show a replica");
   }
 
-  async #checkCatalog(pace: Pace, signal: AbortSignal): Promise<void> {
-    const view = await this.#options.frozenCatalog();
+  async #checkCatalog(throttle: Throttle, signal: AbortSignal): Promise<void> {
+    const view = await this.#options.snapshotCatalog();
     try {
-      const rows = await checkCatalog(view, { pace, signal, take: (bytes) => this.#rate.take(bytes) });
+      const rows = await checkCatalog(view, { throttle, signal, takeBytes: (bytes) => this.#rate.acquire(bytes) });
       if (rows !== undefined) this.#metrics.checkedRows(rows);
     } finally {
       await view.close();
@@ -170,10 +170,10 @@ export class Scrub {
   async #report(lost: LostReplica, signal: AbortSignal): Promise<void> {
     const { clock, logger, reportLost } = this.#options;
     logger.warn({ blob: lost.blobId, how: lost.how }, "the scrub found a replica that must be made anew");
-    while (!reportLost(lost) && !signal.aborted) await pause(clock, retryMs, signal);
+    while (!reportLost(lost) && !signal.aborted) await sleep(clock, retryMs, signal);
   }
 
-  async #passed(cursor: BlobId): Promise<void> {
+  async #advanceCursor(cursor: BlobId): Promise<void> {
     const { clock, record } = this.#options;
     this.#progress = { ...this.#progress, cursor };
     if (clock.monotonicMs() - this.#savedMs < saveEveryMs) return;
@@ -184,11 +184,11 @@ export class Scrub {
   async #nextRound(signal: AbortSignal): Promise<void> {
     const { clock, record, logger } = this.#options;
     const { roundStartedAt } = this.#progress;
-    logger.info({ lastedMs: clock.monotonicMs() - this.#beganMs }, "every replica was verified");
-    this.#isHasty = false;
-    await this.#until(this.#beganMs + this.#roundMs, signal);
+    logger.info({ lastedMs: clock.monotonicMs() - this.#startedMs }, "every replica was verified");
+    this.#isUrgent = false;
+    await this.#sleepUntil(this.#startedMs + this.#roundMs, signal);
     if (signal.aborted) return;
-    this.#beganMs = clock.monotonicMs();
+    this.#startedMs = clock.monotonicMs();
     this.#progress = { ...firstRound(clock.wallMs()), previousRoundStartedAt: roundStartedAt };
     await record.save(this.#progress);
   }
@@ -198,15 +198,15 @@ export class Scrub {
   }
 
   #dueMs(blobId: BlobId): number {
-    return this.#isHasty ? 0 : this.#beganMs + this.#roundMs * placeOf(blobId);
+    return this.#isUrgent ? 0 : this.#startedMs + this.#roundMs * idFraction(blobId);
   }
 
-  async #until(dueMs: number, signal: AbortSignal): Promise<void> {
+  async #sleepUntil(dueMs: number, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     for (;;) {
-      const leftMs = dueMs - clock.monotonicMs();
-      if (leftMs <= 0 || signal.aborted) return;
-      await pause(clock, Math.min(leftMs, longestPauseMs), signal);
+      const remainingMs = dueMs - clock.monotonicMs();
+      if (remainingMs <= 0 || signal.aborted) return;
+      await sleep(clock, Math.min(remainingMs, maxPauseMs), signal);
     }
   }
 }

@@ -1,6 +1,6 @@
 import type { ClientId, LogIndex, Sha256 } from "../../base/ids.ts";
 import { allFolders, rulesIn } from "../../catalog/folders/lookup.ts";
-import { type FolderRules, markOfRules, readRules } from "../../catalog/rules.ts";
+import { type FolderRules, readRules, rulesDigest } from "../../catalog/rules.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/types.ts";
 
 /** All rules of a client. They tell a walk where to look; it reads the rules of each file when it gets there. */
@@ -8,7 +8,7 @@ export interface ClientRules {
   /** In the order of their folders. */
   readonly all: readonly FolderRules[];
   /** Differs after any change of a rule, but not after that of another setting. */
-  readonly mark: Sha256;
+  readonly fingerprint: Sha256;
 }
 
 /** Reads the folders of a client again only after one of them has changed. */
@@ -22,15 +22,15 @@ export class RulesCache {
   /** @throws {DepositoError} what the catalog throws */
   async of(catalog: CatalogReader, client: ClientRecord): Promise<ClientRules> {
     const { clientId, folders } = client;
-    if (folders === undefined) return marked(readRules(catalog, client));
+    if (folders === undefined) return withFingerprint(readRules(catalog, client));
     const cached = this.#cached.get(clientId);
     if (cached?.changedBy === folders.changedBy) return cached;
-    const rules = marked(rulesIn(await allFolders(catalog, clientId)));
+    const rules = withFingerprint(rulesIn(await allFolders(catalog, clientId)));
     this.#cached.set(clientId, { ...rules, changedBy: folders.changedBy });
     return rules;
   }
 }
 
-function marked(all: readonly FolderRules[]): ClientRules {
-  return { all, mark: markOfRules(all) };
+function withFingerprint(all: readonly FolderRules[]): ClientRules {
+  return { all, fingerprint: rulesDigest(all) };
 }

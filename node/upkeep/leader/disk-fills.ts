@@ -2,41 +2,41 @@ import type { NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import { placementMembers } from "../../catalog/members.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { fitsInto, roomOf } from "../disk/room.ts";
+import { fitsInto, usableBytesOf } from "../disk/room.ts";
 
 /** How full the disk of a node is that takes replicas, once all moves under way have ended. */
 export interface DiskFill {
   readonly node: NodeId;
   readonly zone: string;
   /** The share of its room that is used, with so many bytes more. */
-  share(moreBytes: number): number;
+  usedRatio(extraBytes: number): number;
   /** Whether a replica of this size fits besides all that the node is still to make. */
-  takes(sizeBytes: number): boolean;
+  accepts(sizeBytes: number): boolean;
 }
 
-export interface FillsOptions {
-  readonly group: Pick<Replication, "members" | "totals">;
-  readonly heard: Gossip["of"];
+export interface DiskFillOptions {
+  readonly cluster: Pick<Replication, "members" | "totals">;
+  readonly gossipOf: Gossip["of"];
   readonly limits: Pick<Limits, "minFreeBytes">;
 }
 
 /** Of the nodes that live; `movingBytes`: what is to come to a node, less what is to go. */
 export function diskFills(
-  { group, heard, limits }: FillsOptions,
+  { cluster, gossipOf, limits }: DiskFillOptions,
   movingBytes: (node: NodeId) => number,
 ): readonly DiskFill[] {
-  const { nodes } = group.totals();
-  return placementMembers(group.members()).flatMap(({ id: node, zone }): readonly DiskFill[] => {
-    const known = heard(node);
-    if (known?.alive !== true) return [];
-    const { bytes, freeBytes, takesBytes } = known.status;
-    const roomBytes = roomOf(freeBytes, limits) - (nodes.get(node)?.missingBytes ?? 0);
+  const { nodes } = cluster.totals();
+  return placementMembers(cluster.members()).flatMap(({ id: node, zone }): readonly DiskFill[] => {
+    const peer = gossipOf(node);
+    if (peer?.alive !== true) return [];
+    const { bytes, freeBytes, takesBytes } = peer.status;
+    const usableBytes = usableBytesOf(freeBytes, limits) - (nodes.get(node)?.missingBytes ?? 0);
     return [
       {
         node,
         zone,
-        share: (moreBytes) => (bytes + movingBytes(node) + moreBytes) / Math.max(1, bytes + freeBytes),
-        takes: (sizeBytes) => takesBytes && fitsInto(roomBytes, sizeBytes),
+        usedRatio: (extraBytes) => (bytes + movingBytes(node) + extraBytes) / Math.max(1, bytes + freeBytes),
+        accepts: (sizeBytes) => takesBytes && fitsInto(usableBytes, sizeBytes),
       },
     ];
   });

@@ -9,40 +9,46 @@
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/destruction.ts";
 import { rulesOf } from "../../catalog/folders/lookup.ts";
-import { eventRefOfEnding, type HistoryEvent, isS3Version, keptFor, readEvent } from "../../catalog/history/entries.ts";
-import { endingRange, endingsAfter, parseEndingKey } from "../../catalog/history/keys.ts";
+import {
+  eventRefOfExpiryRow,
+  type HistoryEvent,
+  historyRetentionMs,
+  isS3Version,
+  readEvent,
+} from "../../catalog/history/entries.ts";
+import { expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/history/keys.ts";
 import { migrationKey } from "../../catalog/keys.ts";
-import { hasStoredModel } from "../../catalog/level.ts";
+import { hasFolderAndVersionRows } from "../../catalog/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/locks.ts";
-import { nameBefore } from "../../catalog/names.ts";
+import { originalName } from "../../catalog/names.ts";
 import { dueAt } from "../../catalog/rule-work.ts";
 import { type FolderRules, type Rules, rulesFor } from "../../catalog/rules.ts";
-import { type Row, readClient, readFileOf, readLevel } from "../../catalog/tables.ts";
+import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import type { AgeClock } from "../../consensus/agreed-time.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { proposeTogether } from "../together.ts";
+import { proposeBatch } from "../together.ts";
 import { RulesCache } from "./client-rules.ts";
-import type { FillsOptions } from "./disk-fills.ts";
-import { DiskShortage, excessOf, undoBytesOf } from "./eviction.ts";
-import { isLone, isOldest } from "./lone-markers.ts";
+import type { DiskFillOptions } from "./disk-fills.ts";
+import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
+import { isLoneMarker, isOldestVersion } from "./lone-markers.ts";
 import { rangePages } from "./range-pages.ts";
-import { SteppedRounds } from "./stepped-rounds.ts";
+import { IncrementalJob } from "./stepped-rounds.ts";
 
-export interface FormerEndsOptions extends FillsOptions {
-  readonly group: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+export interface VersionExpiryOptions extends DiskFillOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
   readonly clock: AgeClock;
 }
 
-const rowsAtOnce = 64;
-const restMs = 10_000;
+const pageRows = 64;
+const passIntervalMs = 10_000;
 /** A client's entries are scanned again after so long at the latest. */
-const longestMs = 3_600_000;
+const maxScanIntervalMs = 3_600_000;
 /** Entries that stay for ever are passed by every scan, so a long scan is followed by a long rest. */
-const restMsPerRow = 10;
+const pauseMsPerRow = 10;
 
 /** What the last scan of a client has left. */
-interface Look {
+interface ScanSummary {
   readonly rules: Sha256;
   /** Until when nothing expires by these rules. */
   readonly untilMs: WallMs;
@@ -52,77 +58,78 @@ interface Look {
   readonly excessBytes: number;
 }
 
-export class FormerEnds {
-  readonly #options: FormerEndsOptions;
-  readonly #rounds: SteppedRounds;
+export class VersionExpiry {
+  readonly #options: VersionExpiryOptions;
+  readonly #job: IncrementalJob;
   readonly #rules = new RulesCache();
-  readonly #looked = new Map<ClientId, Look>();
+  readonly #lastScans = new Map<ClientId, ScanSummary>();
 
-  constructor(options: FormerEndsOptions) {
+  constructor(options: VersionExpiryOptions) {
     this.#options = options;
-    this.#rounds = new SteppedRounds(options.clock, restMs, () => this.#round());
+    this.#job = new IncrementalJob(options.clock, passIntervalMs, () => this.#runPass());
   }
 
   /** Begins anew, with the next leader. */
   reset(): void {
-    this.#rounds.reset();
+    this.#job.reset();
     this.#rules.clear();
-    this.#looked.clear();
+    this.#lastScans.clear();
   }
 
   /** A part of a round. True: there is more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
   async step(): Promise<boolean> {
-    if (this.#options.group.catalog.get(migrationKey) === undefined) return await this.#rounds.step();
+    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return await this.#job.step();
     this.reset();
     return false;
   }
 
-  async *#round(): AsyncGenerator<void, void> {
-    const { group, clock } = this.#options;
-    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#looked.get(id)?.oldestMs);
+  async *#runPass(): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#lastScans.get(id)?.oldestMs);
     for (let clientId: ClientId | undefined; ; ) {
-      const [first] = await group.catalog.range({ ...endingsAfter(clientId), limit: 1 });
+      const [first] = await cluster.catalog.range({ ...expiryRangeAfter(clientId), limit: 1 });
       if (first === undefined) return;
-      ({ clientId } = parseEndingKey(first.key));
+      ({ clientId } = parseExpiryKey(first.key));
       yield* this.#scanIfDue(clientId, shortage);
       yield;
     }
   }
 
   async *#scanIfDue(clientId: ClientId, shortage: DiskShortage): AsyncGenerator<void, void> {
-    const { group, clock } = this.#options;
-    const client = readClient(group.catalog, clientId);
+    const { cluster, clock } = this.#options;
+    const client = readClient(cluster.catalog, clientId);
     if (client === undefined) return;
-    const rules = await this.#rules.of(group.catalog, client);
-    const excessBytes = await excessOf(group, clientId);
+    const rules = await this.#rules.of(cluster.catalog, client);
+    const excessBytes = await bytesOverQuota(cluster, clientId);
     const nowMs = clock.wallMs();
-    const looked = this.#looked.get(clientId);
-    const isQuiet = looked?.rules === rules.mark && nowMs < looked.untilMs && excessBytes <= looked.excessBytes;
-    if (isQuiet && !shortage.reaches(clientId, looked.oldestMs)) return;
-    const [leastMs, hasUndo] = [leastKeptMs(rules.all), undoBytesOf(client) > 0];
-    const scan = new Scan({ group, clientId, shortage, nowMs, leastMs, hasUndo }, excessBytes);
-    for await (const rows of rangePages(group, endingRange(clientId), rowsAtOnce)) {
-      const hasMore = await scan.page(rows);
+    const lastScan = this.#lastScans.get(clientId);
+    const isUnchanged =
+      lastScan?.rules === rules.fingerprint && nowMs < lastScan.untilMs && excessBytes <= lastScan.excessBytes;
+    if (isUnchanged && !shortage.mayEvict(clientId, lastScan.oldestMs)) return;
+    const [minRetentionMs, hasUndo] = [shortestRetentionMs(rules.all), undoBytesOf(client) > 0];
+    const scan = new ClientScan({ cluster, clientId, shortage, nowMs, minRetentionMs, hasUndo }, excessBytes);
+    for await (const rows of rangePages(cluster, expiryRange(clientId), pageRows)) {
+      const hasMore = await scan.processPage(rows);
       yield;
       if (!hasMore) break;
     }
-    this.#looked.set(clientId, { rules: rules.mark, ...scan.left });
+    this.#lastScans.set(clientId, { rules: rules.fingerprint, ...scan.summary });
   }
 }
 
-interface ScanOptions {
-  readonly group: FormerEndsOptions["group"];
+interface ClientScanOptions {
+  readonly cluster: VersionExpiryOptions["cluster"];
   readonly clientId: ClientId;
   readonly shortage: DiskShortage;
   readonly nowMs: WallMs;
   /** Nothing that is younger expires. */
-  readonly leastMs: number;
+  readonly minRetentionMs: number;
   readonly hasUndo: boolean;
 }
 
 /** Goes through the noncurrent entries of one client, from the oldest up to the first after which none is due. */
-class Scan {
-  readonly #options: ScanOptions;
+class ClientScan {
+  readonly #options: ClientScanOptions;
   #excessBytes: number;
   #untilMs: WallMs;
   #oldestMs: WallMs | undefined;
@@ -130,31 +137,31 @@ class Scan {
   /** A marker has expired, but an older entry of its name is left. */
   #isMarkerWaiting = false;
 
-  constructor(options: ScanOptions, excessBytes: number) {
+  constructor(options: ClientScanOptions, excessBytes: number) {
     this.#options = options;
     this.#excessBytes = excessBytes;
-    this.#untilMs = options.nowMs + longestMs;
+    this.#untilMs = options.nowMs + maxScanIntervalMs;
   }
 
-  get left(): Omit<Look, "rules"> {
-    const restsUntilMs = this.#options.nowMs + Math.min(this.#keptRows * restMsPerRow, longestMs);
-    const untilMs = Math.max(this.#untilMs, restsUntilMs);
+  get summary(): Omit<ScanSummary, "rules"> {
+    const pauseUntilMs = this.#options.nowMs + Math.min(this.#keptRows * pauseMsPerRow, maxScanIntervalMs);
+    const untilMs = Math.max(this.#untilMs, pauseUntilMs);
     return { untilMs, oldestMs: this.#oldestMs ?? this.#options.nowMs, excessBytes: Math.max(0, this.#excessBytes) };
   }
 
   /** False: no later entry is due. */
-  async page(rows: readonly Row[]): Promise<boolean> {
-    const { group, clientId } = this.#options;
+  async processPage(rows: readonly Row[]): Promise<boolean> {
+    const { cluster, clientId } = this.#options;
     const removals: FileCommand[] = [];
     const events: HistoryEvent[] = [];
     let hasMore = true;
     for (const row of rows) {
-      const { endedAt, blobId } = parseEndingKey(row.key);
+      const { endedAt, blobId } = parseExpiryKey(row.key);
       hasMore = this.#mayBeDue(endedAt);
       if (!hasMore) break;
-      const ref = eventRefOfEnding(row);
-      const event = ref && readEvent(group.catalog, clientId, ref.name, ref);
-      const record = ref === undefined ? readFileOf(group.catalog, blobId) : undefined;
+      const ref = eventRefOfExpiryRow(row);
+      const event = ref && readEvent(cluster.catalog, clientId, ref.name, ref);
+      const record = ref === undefined ? readFileByBlob(cluster.catalog, blobId) : undefined;
       const removal = record?.ended && this.#versionRemoval(record, endedAt);
       if (removal !== undefined) removals.push(removal);
       if (event !== undefined) events.push(event);
@@ -167,57 +174,58 @@ class Scan {
   }
 
   #mayBeDue(endedAt: WallMs): boolean {
-    const { clientId, shortage, nowMs, leastMs, hasUndo } = this.#options;
+    const { clientId, shortage, nowMs, minRetentionMs, hasUndo } = this.#options;
     // The row of an event is a millisecond later than the event.
-    const firstMs = endedAt - 1 + leastMs;
-    if (leastMs === 0 || firstMs <= nowMs) return true;
-    const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.reaches(clientId, endedAt);
+    const earliestExpiryMs = endedAt - 1 + minRetentionMs;
+    if (minRetentionMs === 0 || earliestExpiryMs <= nowMs) return true;
+    const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.mayEvict(clientId, endedAt);
     if (hasUndo && mayEvict) return true;
-    this.#untilMs = Math.min(this.#untilMs, firstMs);
+    this.#untilMs = Math.min(this.#untilMs, earliestExpiryMs);
     return false;
   }
 
   #versionRemoval(record: FileRecord, endedAt: WallMs): FileCommand | undefined {
-    const { group, shortage, nowMs } = this.#options;
+    const { cluster, shortage, nowMs } = this.#options;
     const { clientId, name, blob } = record;
     if (isLocked(record, nowMs)) {
       this.#untilMs = Math.min(this.#untilMs, lockedUntil(record));
       return undefined;
     }
-    const rules = rulesOf(group.catalog, { clientId, name: nameBefore(name) ?? name });
-    const isExpired = this.#isExpired(endedAt, keptFor(rules, record));
-    const isEvicted = !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.needs(record, endedAt));
+    const rules = rulesOf(cluster.catalog, { clientId, name: originalName(name) ?? name });
+    const isExpired = this.#isExpired(endedAt, historyRetentionMs(rules, record));
+    const isEvicted =
+      !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.shouldEvict(record, endedAt));
     if (!isExpired && !isEvicted) {
-      if (isEvictable(record) && !shortage.isElsewhere(record)) this.#oldestMs ??= endedAt;
+      if (isEvictable(record) && !shortage.isOnOtherDisks(record)) this.#oldestMs ??= endedAt;
       return undefined;
     }
     this.#excessBytes -= blob.sizeBytes;
     shortage.noteFreed(record);
-    const isEviction = isEvicted && hasStoredModel(readLevel(group.catalog)) ? true : undefined;
+    const isEviction = isEvicted && hasFolderAndVersionRows(readLevel(cluster.catalog)) ? true : undefined;
     const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
     return { type: "remove", clientId, name, preconditions, at: nowMs, isEviction };
   }
 
   async #eventRemovals(events: readonly HistoryEvent[]): Promise<readonly FileCommand[]> {
     const { clientId, nowMs } = this.#options;
-    const going = new Set<BlobId>();
+    const removing = new Set<BlobId>();
     const removals: FileCommand[] = [];
     for (const event of events.toSorted((one, other) => one.position - other.position)) {
-      if (!(await this.#isDue(event, going))) continue;
+      if (!(await this.#isDue(event, removing))) continue;
       const { name, type, position, id } = event;
-      going.add(id);
+      removing.add(id);
       removals.push({ type: "remove-entry", clientId, name, entry: { type, position }, at: nowMs });
     }
     return removals;
   }
 
-  async #isDue(event: HistoryEvent, going: ReadonlySet<BlobId>): Promise<boolean> {
-    const { group } = this.#options;
-    const rules = rulesOf(group.catalog, event);
-    const isExpired = this.#isExpired(event.at, keptFor(rules, event));
+  async #isDue(event: HistoryEvent, removing: ReadonlySet<BlobId>): Promise<boolean> {
+    const { cluster } = this.#options;
+    const rules = rulesOf(cluster.catalog, event);
+    const isExpired = this.#isExpired(event.at, historyRetentionMs(rules, event));
     if (event.type !== "marker" || !isS3Version(event)) return isExpired;
     if (!isExpired && !this.#expiresIfLone(event, rules)) return false;
-    const isDue = await (isExpired ? isOldest : isLone)(group, event, going);
+    const isDue = await (isExpired ? isOldestVersion : isLoneMarker)(cluster, event, removing);
     this.#isMarkerWaiting ||= !isDue;
     return isDue;
   }
@@ -228,14 +236,14 @@ class Scan {
   }
 
   /** What no rule keeps has expired, also where the clock was ahead by which it ended. */
-  #isExpired(endedAt: WallMs, keptMs: number): boolean {
-    if (keptMs === 0 || endedAt + keptMs <= this.#options.nowMs) return true;
-    this.#untilMs = Math.min(this.#untilMs, endedAt + keptMs);
+  #isExpired(endedAt: WallMs, retentionMs: number): boolean {
+    if (retentionMs === 0 || endedAt + retentionMs <= this.#options.nowMs) return true;
+    this.#untilMs = Math.min(this.#untilMs, endedAt + retentionMs);
     return false;
   }
 
   async #propose(removals: readonly FileCommand[]): Promise<void> {
-    await proposeTogether(this.#options.group, removals);
+    await proposeBatch(this.#options.cluster, removals);
     this.#keptRows -= removals.length;
     // One of them may be the entry that the marker waits for.
     if (removals.length > 0 && this.#isMarkerWaiting) this.#untilMs = this.#options.nowMs;
@@ -243,11 +251,11 @@ class Scan {
 }
 
 /** The shortest time for which any folder keeps entries. */
-function leastKeptMs(all: readonly FolderRules[]): number {
-  if (all.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
-  const atRoot = rulesFor(all, "").keepUndoMs ?? 0;
-  return all.reduce(
-    (least, { keepFormerMs = least, removeAfterMs }) => Math.min(least, keepFormerMs, removeAfterMs || least),
+function shortestRetentionMs(rules: readonly FolderRules[]): number {
+  if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
+  const atRoot = rulesFor(rules, "").keepUndoMs ?? 0;
+  return rules.reduce(
+    (min, { keepFormerMs = min, removeAfterMs }) => Math.min(min, keepFormerMs, removeAfterMs || min),
     atRoot,
   );
 }

@@ -16,26 +16,26 @@ import {
   fileRange,
   keyAfter,
   migrationKey,
-  parseNameIn,
+  parseFileKeyName,
   publicationsKey,
   rangeFrom,
 } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
-import { type FileName, formerNames, nameBefore } from "../../catalog/names.ts";
+import { type FileName, noncurrentPrefixOf, originalName } from "../../catalog/names.ts";
 import { isMigrated } from "../../catalog/released/migrate.ts";
 import { clientOfRow } from "../../catalog/tables.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { rangePages } from "./range-pages.ts";
 
-type Group = Pick<Replication, "catalog" | "propose">;
+type ClusterView = Pick<Replication, "catalog" | "propose">;
 
 interface MigrationOptions {
-  readonly group: Group & Pick<Replication, "totals">;
+  readonly cluster: ClusterView & Pick<Replication, "totals">;
   readonly logger: Logger;
 }
 
 /** Every node applies them, and clients wait for that. */
-const rowsAtOnce = 64;
+const pageRows = 64;
 const stepsPerReport = 1000;
 
 export class Migration {
@@ -53,7 +53,7 @@ export class Migration {
 
   /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the walk begins again then */
   async step(): Promise<boolean> {
-    if (this.#options.group.catalog.get(migrationKey) === undefined) return false;
+    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return false;
     const walk = (this.#walk ??= this.#migrateAll());
     const { done = false } = await walk.next();
     if (done) this.reset();
@@ -61,58 +61,62 @@ export class Migration {
   }
 
   async *#migrateAll(): AsyncGenerator<void, void> {
-    const { group, logger } = this.#options;
+    const { cluster, logger } = this.#options;
     logger.info("migrating the settings of folders and the versions of files to level 4");
     let versions = 0;
     let steps = 0;
-    for await (const rows of rangePages(group, clientRange(undefined)))
+    for await (const rows of rangePages(cluster, clientRange(undefined)))
       for (const { clientId, hasRules } of rows.map(clientOfRow)) {
-        if (hasRules === true || group.catalog.get(publicationsKey(clientId)) !== undefined)
-          await group.propose({ type: "migrate", clientId, buckets: [], versions: [] });
-        yield* migrateMarkers(group, clientId);
-        for await (const migrated of migrateVersions(group, clientId, "")) {
+        if (hasRules === true || cluster.catalog.get(publicationsKey(clientId)) !== undefined)
+          await cluster.propose({ type: "migrate", clientId, buckets: [], versions: [] });
+        yield* migrateMarkers(cluster, clientId);
+        for await (const migrated of migrateVersions(cluster, clientId, "")) {
           versions += migrated;
           if (++steps % stepsPerReport === 0)
-            logger.info({ versions, of: group.totals().former?.files }, "the migration to level 4 goes on");
+            logger.info({ versions, of: cluster.totals().noncurrent?.files }, "the migration to level 4 goes on");
           yield;
         }
       }
-    await group.propose({ type: "finish-migration" });
+    await cluster.propose({ type: "finish-migration" });
     logger.info({ versions }, "the migration to level 4 is finished");
   }
 }
 
 /** A marker file is the first of its bucket, so the rest of each bucket is passed over. */
-async function* migrateMarkers(group: Group, clientId: ClientId): AsyncGenerator<void, void> {
+async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncGenerator<void, void> {
   for (let range = fileRange(clientId, "", undefined); ; ) {
-    const rows = await group.catalog.range({ ...range, limit: rowsAtOnce });
-    const names = rows.map(({ key }) => parseNameIn(key));
+    const rows = await cluster.catalog.range({ ...range, limit: pageRows });
+    const names = rows.map(({ key }) => parseFileKeyName(key));
     const buckets = names.filter(
-      (name) => name === bucketOf(name) && readPrefixes(group.catalog, clientId, name).length === 0,
+      (name) => name === bucketOf(name) && readPrefixes(cluster.catalog, clientId, name).length === 0,
     );
-    if (buckets.length > 0) await group.propose({ type: "migrate", clientId, buckets, versions: [] });
+    if (buckets.length > 0) await cluster.propose({ type: "migrate", clientId, buckets, versions: [] });
     const last = rows.at(-1);
-    if (last === undefined || rows.length < rowsAtOnce) return;
-    const bucket = bucketOf(parseNameIn(last.key));
+    if (last === undefined || rows.length < pageRows) return;
+    const bucket = bucketOf(parseFileKeyName(last.key));
     range = rangeFrom(range, bucket === "" ? keyAfter(last.key) : afterFilePrefix(clientId, bucket));
     yield;
   }
 }
 
 /** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. Yields how many each step migrated. */
-export async function* migrateVersions(group: Group, clientId: ClientId, prefix: string): AsyncGenerator<number, void> {
-  let listed: FileName | undefined;
-  for await (const rows of rangePages(group, fileRange(clientId, formerNames(prefix), undefined))) {
+export async function* migrateVersions(
+  cluster: ClusterView,
+  clientId: ClientId,
+  prefix: string,
+): AsyncGenerator<number, void> {
+  let lastListedName: FileName | undefined;
+  for await (const rows of rangePages(cluster, fileRange(clientId, noncurrentPrefixOf(prefix), undefined))) {
     const versions = rows.flatMap((row) => {
       const file = listedFile(clientId, row);
-      const isNewest = listed !== nameBefore(file.name);
-      if (isS3Version(file)) listed = nameBefore(file.name);
+      const isNewest = lastListedName !== originalName(file.name);
+      if (isS3Version(file)) lastListedName = originalName(file.name);
       return isMigrated(file) ? [] : { name: file.name, isNewest };
     });
-    for (let at = 0; at < versions.length; at += rowsAtOnce) {
-      const some = versions.slice(at, at + rowsAtOnce);
-      await group.propose({ type: "migrate", clientId, buckets: [], versions: some });
-      yield some.length;
+    for (let offset = 0; offset < versions.length; offset += pageRows) {
+      const batch = versions.slice(offset, offset + pageRows);
+      await cluster.propose({ type: "migrate", clientId, buckets: [], versions: batch });
+      yield batch.length;
     }
     yield 0;
   }

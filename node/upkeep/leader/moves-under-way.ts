@@ -3,35 +3,35 @@ import { placementMembers } from "../../catalog/members.ts";
 import { readFile, readTask } from "../../catalog/tables.ts";
 import type { Reassignment, ReplicaMove } from "../../catalog/types.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { moveUnderWay } from "./better-holders.ts";
+import { moveInFlight } from "./better-holders.ts";
 
 /** Replicas that move at once; only the half of them where all files lie in as many zones as they can. */
-const movesAtOnce = 64;
+const maxConcurrentMoves = 64;
 /** Those too whose former replica is still to be deleted. */
-const mostKnown = 1024;
+const maxTrackedMoves = 1024;
 
 interface Move extends ReplicaMove {
   readonly sizeBytes: number;
 }
 
 /** The replicas of whole files that are on their way between two nodes, so that neither is taken for fuller or emptier than it will be. */
-export class MovesUnderWay {
-  readonly #group: Pick<Replication, "catalog" | "members">;
-  readonly #heard: Gossip["of"];
+export class InFlightMoves {
+  readonly #cluster: Pick<Replication, "catalog" | "members">;
+  readonly #gossipOf: Gossip["of"];
   readonly #moves = new Map<BlobId, Move>();
-  readonly #bytesTo = new Map<NodeId, number>();
+  readonly #netBytesTo = new Map<NodeId, number>();
 
   constructor({
-    group,
-    heard,
-  }: { readonly group: Pick<Replication, "catalog" | "members">; readonly heard: Gossip["of"] }) {
-    this.#group = group;
-    this.#heard = heard;
+    cluster,
+    gossipOf,
+  }: { readonly cluster: Pick<Replication, "catalog" | "members">; readonly gossipOf: Gossip["of"] }) {
+    this.#cluster = cluster;
+    this.#gossipOf = gossipOf;
   }
 
   clear(): void {
     this.#moves.clear();
-    this.#bytesTo.clear();
+    this.#netBytesTo.clear();
   }
 
   /** One that is known already counts once. */
@@ -39,52 +39,52 @@ export class MovesUnderWay {
     this.#forget(blobId);
     const move = { clientId, name, blobId, from, to, sizeBytes };
     this.#moves.set(blobId, move);
-    this.#count(move, 1);
+    this.#adjustBytes(move, 1);
   }
 
   /** How many more may begin: for more zones, and for emptier disks. */
-  free(): { readonly zones: number; readonly evenness: number } {
+  freeSlots(): { readonly zones: number; readonly balance: number } {
     const moving = [...this.#moves.values()].filter((move) => this.#isMoving(move)).length;
-    const free = (most: number) => (this.#moves.size >= mostKnown ? 0 : Math.max(0, most - moving));
-    return { zones: free(movesAtOnce), evenness: free(movesAtOnce / 2) };
+    const slotsBelow = (limit: number) => (this.#moves.size >= maxTrackedMoves ? 0 : Math.max(0, limit - moving));
+    return { zones: slotsBelow(maxConcurrentMoves), balance: slotsBelow(maxConcurrentMoves / 2) };
   }
 
   /** The bytes that are to come to a node, less those that are to go. */
-  bytesTo(node: NodeId): number {
-    return this.#bytesTo.get(node) ?? 0;
+  netBytesTo(node: NodeId): number {
+    return this.#netBytesTo.get(node) ?? 0;
   }
 
   /** Forgets what has ended, and answers what is on its way to a node that does not take it now: it stays where it is. */
-  settle(): readonly Reassignment[] {
-    const stays = placementMembers(this.#group.members()).map(({ id }) => id);
+  prune(): readonly Reassignment[] {
+    const eligible = placementMembers(this.#cluster.members()).map(({ id }) => id);
     const stuck: Reassignment[] = [];
     for (const [blobId, move] of this.#moves) {
       const { clientId, name, from, to } = move;
       if (!this.#isMoving(move)) {
         // Until it has deleted its own, the node is as full as before.
-        const isDeleted = readTask(this.#group.catalog, from, blobId) === undefined;
-        if (isDeleted || !stays.includes(from)) this.#forget(blobId);
+        const isDeleted = readTask(this.#cluster.catalog, from, blobId) === undefined;
+        if (isDeleted || !eligible.includes(from)) this.#forget(blobId);
         continue;
       }
-      const heard = this.#heard(to);
-      if (heard?.alive !== true || !heard.status.takesBytes) stuck.push({ clientId, name, blobId, ranking: [] });
+      const target = this.#gossipOf(to);
+      if (target?.alive !== true || !target.status.takesBytes) stuck.push({ clientId, name, blobId, ranking: [] });
     }
     return stuck;
   }
 
   #forget(blobId: BlobId): void {
     const move = this.#moves.get(blobId);
-    if (move !== undefined) this.#count(move, -1);
+    if (move !== undefined) this.#adjustBytes(move, -1);
     this.#moves.delete(blobId);
   }
 
-  #count({ from, to, sizeBytes }: Move, sign: 1 | -1): void {
-    this.#bytesTo.set(to, this.bytesTo(to) + sign * sizeBytes);
-    this.#bytesTo.set(from, this.bytesTo(from) - sign * sizeBytes);
+  #adjustBytes({ from, to, sizeBytes }: Move, sign: 1 | -1): void {
+    this.#netBytesTo.set(to, this.netBytesTo(to) + sign * sizeBytes);
+    this.#netBytesTo.set(from, this.netBytesTo(from) - sign * sizeBytes);
   }
 
   #isMoving({ clientId, name, blobId }: Move): boolean {
-    const record = readFile(this.#group.catalog, clientId, name);
-    return record?.blob.blobId === blobId && moveUnderWay(record) !== undefined;
+    const record = readFile(this.#cluster.catalog, clientId, name);
+    return record?.blob.blobId === blobId && moveInFlight(record) !== undefined;
   }
 }

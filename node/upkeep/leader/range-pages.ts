@@ -7,12 +7,12 @@ import type { Replication } from "../../consensus/types.ts";
 export async function* rangePages(
   { catalog }: Pick<Replication, "catalog">,
   range: KeyRange,
-  rowsAtOnce = 256,
+  pageRows = 256,
 ): AsyncGenerator<readonly Row[], void> {
   for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
-    const rows: readonly Row[] = await catalog.range({ ...range, from, limit: rowsAtOnce });
+    const rows: readonly Row[] = await catalog.range({ ...range, from, limit: pageRows });
     yield rows;
-    const last = rows.length < rowsAtOnce ? undefined : rows.at(-1);
+    const last = rows.length < pageRows ? undefined : rows.at(-1);
     from = last && keyAfter(last.key);
   }
 }

@@ -11,51 +11,51 @@ import type { MemberRecord } from "../../catalog/types.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import { isVoter } from "../../raft/configuration.ts";
 
-export interface RemovalsOptions {
-  readonly group: Pick<Replication, "catalog" | "configuration" | "members" | "propose" | "totals">;
-  readonly heard: Gossip["of"];
+export interface MemberRemovalOptions {
+  readonly cluster: Pick<Replication, "catalog" | "configuration" | "members" | "propose" | "totals">;
+  readonly gossipOf: Gossip["of"];
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-const sayEveryMs = 10_000;
+const logIntervalMs = 10_000;
 /** Rows in one command: to remove one costs a node some microseconds. */
-const rowsAtOnce = 256;
+const pageRows = 256;
 
-export class Removals {
-  readonly #options: RemovalsOptions;
-  #saidMs = Number.NEGATIVE_INFINITY;
+export class MemberRemoval {
+  readonly #options: MemberRemovalOptions;
+  #lastLoggedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: RemovalsOptions) {
+  constructor(options: MemberRemovalOptions) {
     this.#options = options;
   }
 
   /** Brings each removal nearer to its end. @throws {DepositoError} what `propose` and the catalog throw. */
   async step(): Promise<void> {
-    for (const member of this.#options.group.members()) if (!isStaying(member)) await this.#see(member);
+    for (const member of this.#options.cluster.members()) if (!isStaying(member)) await this.#advance(member);
   }
 
   /** Rows of a leaving node only ever go, so none seen is none left. */
-  async #see(member: MemberRecord): Promise<void> {
-    const { group } = this.#options;
+  async #advance(member: MemberRecord): Promise<void> {
+    const { cluster } = this.#options;
     const { id: node, life, state } = member;
-    const rows = group.totals().nodes.get(node);
+    const rows = cluster.totals().nodes.get(node);
     if (rows !== undefined) {
       if (state === "lost" && rows.doomed > 0) await this.#forgetDeletions(member);
-      this.#say(
+      this.#logThrottled(
         { leaving: node, replicas: rows.present + rows.missing + rows.doomed },
         "a leaving node stays until other nodes have its replicas",
       );
-    } else if (this.#isEmpty(member) && !isVoter(group.configuration(), node))
-      await group.propose({ type: "forget-member", node, life });
+    } else if (this.#isEmpty(member) && !isVoter(cluster.configuration(), node))
+      await cluster.propose({ type: "forget-member", node, life });
   }
 
   async #forgetDeletions({ id: node, life }: MemberRecord): Promise<void> {
-    const { group } = this.#options;
-    const rows = await group.catalog.range({ ...taskRange(node, undefined), limit: rowsAtOnce });
+    const { cluster } = this.#options;
+    const rows = await cluster.catalog.range({ ...taskRange(node, undefined), limit: pageRows });
     const pending = rows.map(taskOfRow).filter(({ state }) => state === "doomed");
     const blobIds = pending.map(({ blob }) => blob.blobId);
-    if (blobIds.length > 0) await group.propose({ type: "forget-replicas", node, life, blobIds });
+    if (blobIds.length > 0) await cluster.propose({ type: "forget-replicas", node, life, blobIds });
   }
 
   /**
@@ -65,32 +65,32 @@ export class Removals {
   #isEmpty(member: MemberRecord): boolean {
     const { id: node, state, away } = member;
     if (state === "lost") return true;
-    const { group, heard } = this.#options;
+    const { cluster, gossipOf } = this.#options;
     if (away) {
-      const { none: lost } = group.totals();
-      if (lost === 0 || !isOfBackup(member, group.members())) return true;
-      this.#say(
+      const { none: lost } = cluster.totals();
+      if (lost === 0 || !isRestoredFounder(member, cluster.members())) return true;
+      this.#logThrottled(
         { leaving: node, lost },
         "a silent leaving node stays: since the restore it may be the only one that has lost files",
       );
       return false;
     }
-    const told = heard(node);
-    const { files, isCounted = true } = told?.status ?? { files: undefined };
-    if (told?.alive === true && files === 0 && isCounted) return true;
-    this.#say({ leaving: node, files, isCounted }, "a leaving node stays until its disk is known to be empty");
+    const peer = gossipOf(node);
+    const { files, isCounted = true } = peer?.status ?? { files: undefined };
+    if (peer?.alive === true && files === 0 && isCounted) return true;
+    this.#logThrottled({ leaving: node, files, isCounted }, "a leaving node stays until its disk is known to be empty");
     return false;
   }
 
-  #say(facts: object, why: string): void {
+  #logThrottled(fields: object, message: string): void {
     const { clock, logger } = this.#options;
-    if (clock.monotonicMs() - this.#saidMs < sayEveryMs) return;
-    this.#saidMs = clock.monotonicMs();
-    logger.info(facts, why);
+    if (clock.monotonicMs() - this.#lastLoggedMs < logIntervalMs) return;
+    this.#lastLoggedMs = clock.monotonicMs();
+    logger.info(fields, message);
   }
 }
 
 /** Whether the group was founded on a backup, and this member with it: such founders share the entry that the backup ends with. */
-function isOfBackup({ id, life }: MemberRecord, members: readonly MemberRecord[]): boolean {
+function isRestoredFounder({ id, life }: MemberRecord, members: readonly MemberRecord[]): boolean {
   return life > 1 && members.some((other) => other.id !== id && other.life === life);
 }

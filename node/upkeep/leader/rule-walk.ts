@@ -9,7 +9,7 @@
  * unless the rules were changed.
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
-import { agesFrom } from "../../catalog/file-changes.ts";
+import { ageStartOf } from "../../catalog/file-changes.ts";
 import { rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { presentNodes } from "../../catalog/holders.ts";
 import { clientRange, fileRange } from "../../catalog/keys.ts";
@@ -17,113 +17,113 @@ import { listedFile } from "../../catalog/listed-file.ts";
 import { isLocked } from "../../catalog/locks.ts";
 import { placementMembers, storingMembers } from "../../catalog/members.ts";
 import { fileTag, recordTag } from "../../catalog/preconditions.ts";
-import { type RuleWork, ruleWork } from "../../catalog/rule-work.ts";
+import { dueRuleAction, type RuleAction } from "../../catalog/rule-work.ts";
 import type { FolderRules } from "../../catalog/rules.ts";
 import { clientOfRow, readClient } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
 import type { AgeClock } from "../../consensus/agreed-time.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { rankTakers } from "../replica-ranking.ts";
-import { proposeInSteps } from "../together.ts";
+import { rankCandidates } from "../replica-ranking.ts";
+import { proposeInBatches } from "../together.ts";
 import { RulesCache } from "./client-rules.ts";
-import type { FillsOptions } from "./disk-fills.ts";
+import type { DiskFillOptions } from "./disk-fills.ts";
 import { rangePages } from "./range-pages.ts";
-import { SteppedRounds } from "./stepped-rounds.ts";
-import { endUploads } from "./upload-ends.ts";
+import { IncrementalJob } from "./stepped-rounds.ts";
+import { expireUploads } from "./upload-ends.ts";
 
-export interface RuleWalkOptions extends FillsOptions {
-  readonly group: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+export interface LifecycleScannerOptions extends DiskFillOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
   readonly clock: AgeClock;
 }
 
 /** Rules speak of days; but somebody may wait for what was just changed. */
-const filesEveryMs = 3_600_000;
-const rulesEveryMs = 10_000;
+const fileScanIntervalMs = 3_600_000;
+const ruleCheckIntervalMs = 10_000;
 
-export class RuleWalk {
-  readonly #options: RuleWalkOptions;
-  readonly #rounds: SteppedRounds;
+export class LifecycleScanner {
+  readonly #options: LifecycleScannerOptions;
+  readonly #job: IncrementalJob;
   readonly #rules = new RulesCache();
   /** When all files of a client were looked at, and by which rules. */
-  readonly #looked = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
+  readonly #lastScans = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
 
-  constructor(options: RuleWalkOptions) {
+  constructor(options: LifecycleScannerOptions) {
     this.#options = options;
-    this.#rounds = new SteppedRounds(options.clock, rulesEveryMs, () => this.#round());
+    this.#job = new IncrementalJob(options.clock, ruleCheckIntervalMs, () => this.#runPass());
   }
 
   /** Begins anew, with the next leader. */
   reset(): void {
-    this.#rounds.reset();
+    this.#job.reset();
     this.#rules.clear();
-    this.#looked.clear();
+    this.#lastScans.clear();
   }
 
   /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
   step(): Promise<boolean> {
-    return this.#rounds.step();
+    return this.#job.step();
   }
 
-  async *#round(): AsyncGenerator<void, void> {
+  async *#runPass(): AsyncGenerator<void, void> {
     const { clock } = this.#options;
-    const { catalog } = this.#options.group;
-    for await (const rows of rangePages(this.#options.group, clientRange(undefined))) {
+    const { catalog } = this.#options.cluster;
+    for await (const rows of rangePages(this.#options.cluster, clientRange(undefined))) {
       for (const client of rows.map(clientOfRow)) {
         if (client.hasRules !== true && client.folders === undefined) continue;
         const { clientId } = client;
-        const { all, mark } = await this.#rules.of(catalog, client);
-        const looked = this.#looked.get(clientId);
+        const { all, fingerprint } = await this.#rules.of(catalog, client);
+        const lastScan = this.#lastScans.get(clientId);
         const nowMs = clock.monotonicMs();
-        if (looked?.rules === mark && nowMs - looked.atMs < filesEveryMs) continue;
-        for (const folder of foldersOf(all)) yield* this.#inFolder(clientId, folder);
+        if (lastScan?.rules === fingerprint && nowMs - lastScan.atMs < fileScanIntervalMs) continue;
+        for (const folder of foldersToScan(all)) yield* this.#scanFolder(clientId, folder);
         if (all.some(({ endUploadsMs = 0 }) => endUploadsMs > 0))
-          yield* endUploads(this.#options.group, { clientId, nowMs: clock.wallMs() });
-        this.#looked.set(clientId, { rules: mark, atMs: nowMs });
+          yield* expireUploads(this.#options.cluster, { clientId, nowMs: clock.wallMs() });
+        this.#lastScans.set(clientId, { rules: fingerprint, atMs: nowMs });
       }
       yield;
     }
   }
 
-  async *#inFolder(clientId: ClientId, folder: string): AsyncGenerator<void, void> {
-    const { clock, group } = this.#options;
-    for await (const rows of rangePages(group, fileRange(clientId, folder, undefined))) {
-      const client = readClient(group.catalog, clientId);
+  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, void> {
+    const { clock, cluster } = this.#options;
+    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
+      const client = readClient(cluster.catalog, clientId);
       const nowMs = clock.wallMs();
-      const mostReplicas = storingMembers(group.members()).length;
+      const maxReplicas = storingMembers(cluster.members()).length;
       const commands = rows.flatMap((row) => {
         const file = listedFile(clientId, row);
-        const work = ruleWork(rulesOfClient(group.catalog, client, file.name), file, { nowMs, mostReplicas });
+        const work = dueRuleAction(rulesOfClient(cluster.catalog, client, file.name), file, { nowMs, maxReplicas });
         return (work && this.#commandFor(file, work, nowMs)) ?? [];
       });
-      yield* proposeInSteps(group, commands);
+      yield* proposeInBatches(cluster, commands);
       yield;
     }
   }
 
   /** Undefined: it has to wait for free space, or for the end of a lock. */
-  #commandFor(file: FileRecord, work: RuleWork, at: WallMs): FileCommand | undefined {
-    const { group } = this.#options;
+  #commandFor(file: FileRecord, work: RuleAction, at: WallMs): FileCommand | undefined {
+    const { cluster } = this.#options;
     const { clientId, name, version, blob } = file;
-    const only = (tag: string) => ({ ifMatch: { type: "tags", tags: [tag] }, ifNoneMatch: undefined }) as const;
+    const ifMatchTag = (tag: string) => ({ ifMatch: { type: "tags", tags: [tag] }, ifNoneMatch: undefined }) as const;
     if (work.type === "keep") return undefined;
     if (work.type === "remove") {
-      const preconditions = only(fileTag(blob.sha256));
-      return { type: "remove", clientId, name, preconditions, at, agesFrom: agesFrom(file) };
+      const preconditions = ifMatchTag(fileTag(blob.sha256));
+      return { type: "remove", clientId, name, preconditions, at, agesFrom: ageStartOf(file) };
     }
     if (work.replicas < file.replicas && isLocked(file, at)) return undefined;
-    const known = { ...this.#options, totals: group.totals() };
-    const { fit } = rankTakers(file, placementMembers(group.members()), known);
+    const capacity = { ...this.#options, totals: cluster.totals() };
+    const { fit } = rankCandidates(file, placementMembers(cluster.members()), capacity);
     const { replicas } = work;
     if (replicas - file.replicas > fit.length) return undefined;
     // Of the nodes that have one, those that are up keep theirs.
-    const up = presentNodes(file.holders).filter((node) => this.#options.heard(node)?.alive === true);
-    const terms = { replicas, contentType: undefined, ranking: [...fit, ...up], isByRule: true } as const;
-    return { type: "edit", clientId, name, preconditions: only(recordTag(version)), at, ...terms };
+    const liveHolders = presentNodes(file.holders).filter((node) => this.#options.gossipOf(node)?.alive === true);
+    const changes = { replicas, contentType: undefined, ranking: [...fit, ...liveHolders], isByRule: true } as const;
+    return { type: "edit", clientId, name, preconditions: ifMatchTag(recordTag(version)), at, ...changes };
   }
 }
 
 /** Those with rules for the files that are in them, without those that lie in another one. */
-function foldersOf(rules: readonly FolderRules[]): readonly string[] {
+function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
   const folders: string[] = [];
   // They are sorted, so the folders in one follow it directly.
   for (const { folder, replicas, later, removeAfterMs } of rules) {

@@ -11,37 +11,40 @@
  *
  * Everything it does can be done twice or given up in the middle: the catalog says at any time what is still to be done.
  */
-import { pause } from "../../base/aborting.ts";
-import { type Clock, untilBeat } from "../../base/clock.ts";
+import { sleep } from "../../base/aborting.ts";
+import { alignedDelay, type Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/logger.ts";
 import type { Limits } from "../../base/settings.ts";
 import { currentLevel } from "../../catalog/level.ts";
-import { isStaying, unsettledNodes } from "../../catalog/members.ts";
+import { isStaying, nodesInTransition } from "../../catalog/members.ts";
 import { readLevel } from "../../catalog/tables.ts";
-import { agreedTime } from "../../consensus/agreed-time.ts";
+import { clusterClock } from "../../consensus/agreed-time.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import type { MembershipRefusal, WantedMembers } from "../../raft/types.ts";
-import { AwayWatch } from "./away-watch.ts";
-import { FileWalk } from "./file-walk.ts";
-import { FormerEnds } from "./former-ends.ts";
+import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
+import { AwayDetector } from "./away-watch.ts";
+import { PlacementScanner } from "./file-walk.ts";
+import { VersionExpiry } from "./former-ends.ts";
 import { LevelWatch } from "./group-level.ts";
 import { Migration } from "./migration.ts";
-import { Removals } from "./removals.ts";
-import { RuleWalk } from "./rule-walk.ts";
-import { nextMembers } from "./wanted-members.ts";
+import { MemberRemoval } from "./removals.ts";
+import { LifecycleScanner } from "./rule-walk.ts";
+import { planMembershipChange } from "./wanted-members.ts";
 
 /** The replicated catalog, as its supervisor uses it. */
-export interface SupervisedGroup
-  extends Pick<Replication, "catalog" | "configuration" | "members" | "onGroupChange" | "propose" | "raft" | "totals"> {
-  changeMembership(wanted: WantedMembers): MembershipRefusal | undefined;
+export interface SupervisedCluster
+  extends Pick<
+    Replication,
+    "catalog" | "configuration" | "members" | "onClusterChange" | "propose" | "raft" | "totals"
+  > {
+  changeMembership(wanted: DesiredMembers): MembershipRefusal | undefined;
 }
 
 export interface SupervisorOptions {
   readonly self: NodeId;
-  readonly group: SupervisedGroup;
-  readonly heard: Gossip["of"];
+  readonly cluster: SupervisedCluster;
+  readonly gossipOf: Gossip["of"];
   /** A node that is silent for so long is away. */
   readonly graceMs: number;
   readonly limits: Pick<Limits, "minFreeBytes">;
@@ -52,100 +55,105 @@ export interface SupervisorOptions {
 }
 
 /** How often it looks by itself: at silent nodes, at learners that catch up, and at replicas that are on their way. */
-const lookEveryMs = 250;
+const pollIntervalMs = 250;
 /** On a follower, and on a leader that has none of these to wait for. */
-const idleLookEveryMs = 1000;
+const idlePollIntervalMs = 1000;
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
-  readonly #watch: AwayWatch;
-  readonly #level: LevelWatch;
-  readonly #removals: Removals;
-  readonly #fileWalk: FileWalk;
+  readonly #awayDetector: AwayDetector;
+  readonly #levelWatch: LevelWatch;
+  readonly #memberRemoval: MemberRemoval;
+  readonly #placementScanner: PlacementScanner;
   /** The more urgent first. */
-  readonly #walks: readonly (FileWalk | Migration | FormerEnds | RuleWalk)[];
+  readonly #jobs: readonly (PlacementScanner | Migration | VersionExpiry | LifecycleScanner)[];
   readonly #stopping = new AbortController();
   #unsubscribe: (() => void) | undefined;
-  #cancelLook: (() => void) | undefined;
+  #cancelPoll: (() => void) | undefined;
   /** The applied index at the last look. */
   #applied = 0;
   #hasLed = false;
   #isAtCurrentLevel = false;
   /** Notes are short, and do not wait for files that are looked over. */
-  #noting: Promise<void> | undefined;
-  #moving: Promise<void> | undefined;
+  #statusUpdate: Promise<void> | undefined;
+  #jobRun: Promise<void> | undefined;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
-    this.#watch = new AwayWatch(options);
-    this.#level = new LevelWatch(options);
-    this.#removals = new Removals(options);
-    const byAge = { ...options, clock: agreedTime(options) };
-    this.#fileWalk = new FileWalk(options);
-    this.#walks = [this.#fileWalk, new Migration(options), new FormerEnds(byAge), new RuleWalk(byAge)];
+    this.#awayDetector = new AwayDetector(options);
+    this.#levelWatch = new LevelWatch(options);
+    this.#memberRemoval = new MemberRemoval(options);
+    const withClusterClock = { ...options, clock: clusterClock(options) };
+    this.#placementScanner = new PlacementScanner(options);
+    this.#jobs = [
+      this.#placementScanner,
+      new Migration(options),
+      new VersionExpiry(withClusterClock),
+      new LifecycleScanner(withClusterClock),
+    ];
   }
 
   start(): void {
-    this.#unsubscribe = this.#options.group.onGroupChange(() => this.#look());
-    this.#lookAfter(lookEveryMs);
+    this.#unsubscribe = this.#options.cluster.onClusterChange(() => this.#poll());
+    this.#schedulePoll(pollIntervalMs);
   }
 
   /** Resolves when nothing is proposed any more; `propose` must not keep it waiting. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#unsubscribe?.();
-    this.#cancelLook?.();
-    await Promise.all([this.#noting, this.#moving]);
+    this.#cancelPoll?.();
+    await Promise.all([this.#statusUpdate, this.#jobRun]);
   }
 
-  get #leads(): boolean {
-    return !this.#stopping.signal.aborted && this.#options.group.raft().role === "leader";
+  get #isLeader(): boolean {
+    return !this.#stopping.signal.aborted && this.#options.cluster.raft().role === "leader";
   }
 
-  #lookAfter(delayMs: number): void {
+  #schedulePoll(delayMs: number): void {
     const { clock } = this.#options;
-    this.#cancelLook?.();
-    this.#cancelLook = clock.after(untilBeat(clock, delayMs), () => this.#look());
+    this.#cancelPoll?.();
+    this.#cancelPoll = clock.after(alignedDelay(clock, delayMs), () => this.#poll());
   }
 
   /** Whether the log has grown since the last look, or a node or a walk is waited for. */
   #isBusy(applied: number): boolean {
-    const { group, heard } = this.#options;
-    const members = group.members();
+    const { cluster, gossipOf } = this.#options;
+    const members = cluster.members();
     return (
       applied !== this.#applied ||
-      this.#fileWalk.isUnderWay ||
-      members.some((member) => !isStaying(member) || heard(member.id)?.alive !== true) ||
-      unsettledNodes(members, group.configuration()).length > 0
+      this.#placementScanner.isScanning ||
+      members.some((member) => !isStaying(member) || gossipOf(member.id)?.alive !== true) ||
+      nodesInTransition(members, cluster.configuration()).length > 0
     );
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#stopping.signal.aborted) return;
-    const { role, applied } = this.#options.group.raft();
-    this.#lookAfter(role === "leader" && this.#isBusy(applied) ? lookEveryMs : idleLookEveryMs);
+    const { role, applied } = this.#options.cluster.raft();
+    this.#schedulePoll(role === "leader" && this.#isBusy(applied) ? pollIntervalMs : idlePollIntervalMs);
     this.#applied = applied;
     if (role === "leader" || !this.#isAtCurrentLevel)
-      this.#noting ??= this.#attempt(this.#note(), () => {
-        this.#noting = undefined;
+      this.#statusUpdate ??= this.#runGuarded(this.#updateLevelAndAway(), () => {
+        this.#statusUpdate = undefined;
       });
-    if (role !== "leader") return this.#forgetLeading();
+    if (role !== "leader") return this.#resetLeaderState();
     this.#hasLed = true;
-    this.#follow();
-    this.#moving ??= this.#attempt(this.#move(), () => {
-      this.#moving = undefined;
+    this.#syncRaftMembership();
+    this.#jobRun ??= this.#runGuarded(this.#runJobs(), () => {
+      this.#jobRun = undefined;
     });
   }
 
-  #forgetLeading(): void {
+  #resetLeaderState(): void {
     if (!this.#hasLed) return;
     // A step that is still under way may leave something behind.
-    this.#hasLed = this.#moving !== undefined;
-    this.#watch.reset();
-    for (const walk of this.#walks) walk.reset();
+    this.#hasLed = this.#jobRun !== undefined;
+    this.#awayDetector.reset();
+    for (const job of this.#jobs) job.reset();
   }
 
-  async #attempt(work: Promise<void>, ended: () => void): Promise<void> {
+  async #runGuarded(work: Promise<void>, onSettled: () => void): Promise<void> {
     try {
       await work;
     } catch (error) {
@@ -153,57 +161,57 @@ export class Supervisor {
       if (error instanceof DepositoError) this.#options.logger.debug({ err: error }, "it cannot be seen to yet");
       else this.#options.onFatal(error);
     } finally {
-      ended();
+      onSettled();
     }
   }
 
   /** Consensus follows the members, one step at a time. */
-  #follow(): void {
-    const { self, group, logger } = this.#options;
-    if (unsettledNodes(group.members(), group.configuration()).length === 0) return;
-    const { configuration, progress } = group.raft();
+  #syncRaftMembership(): void {
+    const { self, cluster, logger } = this.#options;
+    if (nodesInTransition(cluster.members(), cluster.configuration()).length === 0) return;
+    const { configuration, progress } = cluster.raft();
     const isActive = (node: NodeId) => node === self || progress.get(node)?.isActive === true;
-    const wanted = nextMembers(group.members(), configuration, isActive);
+    const wanted = planMembershipChange(cluster.members(), configuration, isActive);
     if (wanted === undefined) return;
-    const refusal = group.changeMembership(wanted);
+    const refusal = cluster.changeMembership(wanted);
     if (refusal === undefined) logger.info(wanted, "the members of consensus change");
     else logger.debug({ ...wanted, refusal }, "the members of consensus do not change yet");
   }
 
-  async #note(): Promise<void> {
-    const { group, heard, clock, logger, graceMs } = this.#options;
-    const present = readLevel(group.catalog);
-    this.#isAtCurrentLevel = present >= currentLevel;
-    const level = present < currentLevel ? this.#level.look(group.members()) : undefined;
-    if (!this.#leads) return;
-    if (level !== undefined && present < level) {
+  async #updateLevelAndAway(): Promise<void> {
+    const { cluster, gossipOf, clock, logger, graceMs } = this.#options;
+    const activeLevel = readLevel(cluster.catalog);
+    this.#isAtCurrentLevel = activeLevel >= currentLevel;
+    const level = activeLevel < currentLevel ? this.#levelWatch.check(cluster.members()) : undefined;
+    if (!this.#isLeader) return;
+    if (level !== undefined && activeLevel < level) {
       logger.info({ level }, "every node is well and can follow further rules: the group's level is raised");
-      await group.propose({ type: "raise-level", level });
+      await cluster.propose({ type: "raise-level", level });
     }
-    const at = { nowMs: clock.monotonicMs(), term: group.raft().term };
-    const notes = this.#watch.look(at, group.members(), (node) => heard(node)?.alive === true);
-    for (const { id: node, life, away } of notes) {
+    const at = { nowMs: clock.monotonicMs(), term: cluster.raft().term };
+    const changes = this.#awayDetector.check(at, cluster.members(), (node) => gossipOf(node)?.alive === true);
+    for (const { id: node, life, away } of changes) {
       if (away)
         logger.warn({ silent: node, graceMs }, "a node is silent for too long: its replicas are made elsewhere");
       else logger.info({ returned: node }, "a node is back: its replicas count again");
-      await group.propose({ type: "note-away", node, life, away });
+      await cluster.propose({ type: "note-away", node, life, away });
     }
   }
 
   /** A page of the most urgent walk that is due. */
-  async #step(): Promise<boolean> {
-    for (const walk of this.#walks) if (await walk.step()) return true;
+  async #stepJobs(): Promise<boolean> {
+    for (const job of this.#jobs) if (await job.step()) return true;
     return false;
   }
 
-  async #move(): Promise<void> {
+  async #runJobs(): Promise<void> {
     const { clock } = this.#options;
-    await this.#removals.step();
-    while (this.#leads) {
-      const beganMs = clock.monotonicMs();
-      if (!(await this.#step())) break;
+    await this.#memberRemoval.step();
+    while (this.#isLeader) {
+      const startedMs = clock.monotonicMs();
+      if (!(await this.#stepJobs())) break;
       // Every node applies what was ordered, and clients wait for that: half of the time is theirs.
-      await pause(clock, Math.min(clock.monotonicMs() - beganMs, lookEveryMs), this.#stopping.signal);
+      await sleep(clock, Math.min(clock.monotonicMs() - startedMs, pollIntervalMs), this.#stopping.signal);
     }
   }
 }

@@ -1,41 +1,41 @@
 import type { ClientId } from "../../base/ids.ts";
-import { agesFrom } from "../../catalog/file-changes.ts";
+import { ageStartOf } from "../../catalog/file-changes.ts";
 import { rulesOfClient } from "../../catalog/folders/lookup.ts";
 import { fileRange } from "../../catalog/keys.ts";
 import { listedFile } from "../../catalog/listed-file.ts";
 import { readClient, readFile } from "../../catalog/tables.ts";
 import type { FileCommand, FileRecord, WallMs } from "../../catalog/types.ts";
-import { intendedName, partsFolder, uploadOfPart, uploadsFolder } from "../../catalog/unfinished-uploads.ts";
+import { partsFolder, uploadOfPart, uploadsFolder, uploadTargetName } from "../../catalog/unfinished-uploads.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { proposeInSteps } from "../together.ts";
+import { proposeInBatches } from "../together.ts";
 import { rangePages } from "./range-pages.ts";
 
 /**
  * Gives up a client's uploads in parts that are unfinished for too long by the rules of their folders. The upload itself goes
  * first: then no part comes any more, and those that are left tell that they belong to nothing, to the next leader, too.
  */
-export async function* endUploads(
-  group: Pick<Replication, "catalog" | "propose">,
+export async function* expireUploads(
+  cluster: Pick<Replication, "catalog" | "propose">,
   { clientId, nowMs }: { readonly clientId: ClientId; readonly nowMs: WallMs },
 ): AsyncGenerator<void, void> {
-  const isOver = (upload: FileRecord) => {
+  const isExpired = (upload: FileRecord) => {
     const { endUploadsMs = 0 } = rulesOfClient(
-      group.catalog,
-      readClient(group.catalog, clientId),
-      intendedName(upload),
+      cluster.catalog,
+      readClient(cluster.catalog, clientId),
+      uploadTargetName(upload),
     );
-    return endUploadsMs > 0 && nowMs - agesFrom(upload) >= endUploadsMs;
+    return endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs;
   };
-  const isLeft = (part: FileRecord) => readFile(group.catalog, clientId, uploadOfPart(part)) === undefined;
-  for (const [folder, isToEnd] of [[uploadsFolder, isOver] as const, [partsFolder, isLeft] as const])
-    for await (const rows of rangePages(group, fileRange(clientId, folder, undefined))) {
-      const ending = rows.map((row) => listedFile(clientId, row)).filter(isToEnd);
-      const removals = ending.map(({ name }) => removal(clientId, name, nowMs));
-      yield* proposeInSteps(group, removals);
+  const isOrphanedPart = (part: FileRecord) => readFile(cluster.catalog, clientId, uploadOfPart(part)) === undefined;
+  for (const [folder, shouldRemove] of [[uploadsFolder, isExpired] as const, [partsFolder, isOrphanedPart] as const])
+    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
+      const expired = rows.map((row) => listedFile(clientId, row)).filter(shouldRemove);
+      const removals = expired.map(({ name }) => removeCommand(clientId, name, nowMs));
+      yield* proposeInBatches(cluster, removals);
       yield;
     }
 }
 
-function removal(clientId: ClientId, name: FileRecord["name"], at: WallMs): FileCommand {
+function removeCommand(clientId: ClientId, name: FileRecord["name"], at: WallMs): FileCommand {
   return { type: "remove", clientId, name, preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at };
 }

@@ -10,39 +10,39 @@ import { seatOf, stayingMembers, wantedSeat } from "../../catalog/members.ts";
 import type { MemberRecord } from "../../catalog/types.ts";
 import { isJoint, membersOf } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
-import type { Configuration, WantedMembers } from "../../raft/types.ts";
+import type { Configuration, DesiredMembers } from "../../raft/types.ts";
 
 /** What to ask consensus for now; undefined when it is as it shall be, or must not be changed at this moment. */
-export function nextMembers(
+export function planMembershipChange(
   members: readonly MemberRecord[],
   current: Configuration,
   isActive: (node: NodeId) => boolean,
-): WantedMembers | undefined {
+): DesiredMembers | undefined {
   if (isJoint(current)) return undefined;
   const { voters, learners } = current;
   const staying = stayingMembers(members);
   const isWantedVoter = (node: NodeId) =>
     staying.some((member) => member.id === node && wantedSeat(member) === "voter");
 
-  const newcomers = idsOf(staying).filter((node) => seatOf(node, current) === "none");
-  if (newcomers.length > 0) return { voters, learners: [...learners, ...newcomers] };
+  const joining = idsOf(staying).filter((node) => seatOf(node, current) === "none");
+  if (joining.length > 0) return { voters, learners: [...learners, ...joining] };
 
   const demoted = voters.filter((node) => !isWantedVoter(node));
   const remaining = voters.filter(isWantedVoter);
   if (demoted.length > 0 && remaining.length > 0)
-    return safely({ voters: remaining, learners: [...learners, ...demoted] }, isActive);
+    return ifQuorumActive({ voters: remaining, learners: [...learners, ...demoted] }, isActive);
   const [promoted] = learners.filter(isWantedVoter);
   if (promoted !== undefined) {
     const rest = learners.filter((node) => node !== promoted);
-    return safely({ voters: [...voters, promoted], learners: rest }, isActive);
+    return ifQuorumActive({ voters: [...voters, promoted], learners: rest }, isActive);
   }
-  const strangers = membersOf(current).filter((node) => !idsOf(members).includes(node));
-  if (strangers.length > 0) return { voters, learners: learners.filter((node) => !strangers.includes(node)) };
+  const removed = membersOf(current).filter((node) => !idsOf(members).includes(node));
+  if (removed.length > 0) return { voters, learners: learners.filter((node) => !removed.includes(node)) };
   return undefined;
 }
 
 /** A change that the nodes that answer could not decide would stop the group in the middle of it. */
-function safely(wanted: WantedMembers, isActive: (node: NodeId) => boolean): WantedMembers | undefined {
+function ifQuorumActive(wanted: DesiredMembers, isActive: (node: NodeId) => boolean): DesiredMembers | undefined {
   return isQuorum({ voters: wanted.voters, outgoing: [] }, isActive) ? wanted : undefined;
 }
 

@@ -6,10 +6,10 @@ import supertest from "supertest";
 import type { Clock } from "../../../node/base/clock.ts";
 import { type Logger, silentLogger } from "../../../node/base/logger.ts";
 import { createMetrics } from "../../../node/base/metrics.ts";
-import { DoorTally } from "../../../node/depot/door-tally.ts";
-import type { NodeDoor } from "../../../node/depot/node-doors.ts";
+import { RequestLatencies } from "../../../node/depot/door-tally.ts";
+import type { NodeEndpoint } from "../../../node/depot/node-doors.ts";
 import type { TrafficSample } from "../../../node/depot/traffic-history.ts";
-import type { ClusterStatus, Depot } from "../../../node/depot/types.ts";
+import type { ClusterStatus, Service } from "../../../node/depot/types.ts";
 import type { AuditLog } from "../../../node/door/audit-log.ts";
 import { type ApiConfig, type ApiLimits, defaultApiLimits } from "../../../node/door/context.ts";
 import { createApi } from "../../../node/door/http/api.ts";
@@ -53,8 +53,8 @@ export interface RunningApi {
   readonly endStreams: () => void;
   readonly port: number;
   readonly cluster: DepotCluster;
-  readonly depot: ScriptedDepot;
-  readonly tally: DoorTally;
+  readonly service: ScriptedDepot;
+  readonly tally: RequestLatencies;
   /** What the API asked the process to die of. */
   readonly fatal: readonly unknown[];
   readonly http: ReturnType<typeof supertest>;
@@ -62,7 +62,7 @@ export interface RunningApi {
   readiness: { ready: boolean; reasons: readonly string[] };
   traffic: readonly TrafficSample[];
   page: PageFiles | undefined;
-  doors: readonly NodeDoor[];
+  doors: readonly NodeEndpoint[];
   backup: () => AsyncIterable<Uint8Array>;
 }
 
@@ -94,7 +94,7 @@ interface Script {
 }
 
 /** A real depot, of which a test may also replace any verb. */
-type ScriptedDepot = { -readonly [Verb in keyof Depot]: Depot[Verb] } & Script;
+type ScriptedDepot = { -readonly [Verb in keyof Service]: Service[Verb] } & Script;
 
 /** Starts an API on a free port; closed after the tests of the file or suite that called this, which fails where it answered what is not documented. */
 export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> {
@@ -109,22 +109,22 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     newPlace: simulatedPlace,
   });
   const { id: self, replication } = cluster.node(0);
-  const depot = scripted(cluster.node(0));
+  const service = scripted(cluster.node(0));
   const fatal: unknown[] = [];
-  const tally = new DoorTally(clock);
+  const tally = new RequestLatencies(clock);
   const running = {
     readiness: { ready: true, reasons: [] as readonly string[] },
     traffic: [] as readonly TrafficSample[],
     page: undefined as PageFiles | undefined,
-    doors: [] as readonly NodeDoor[],
+    doors: [] as readonly NodeEndpoint[],
     backup: async function* (): AsyncGenerator<Uint8Array> {
       yield Buffer.from("a backup");
     },
   };
-  const { app, routes, server, endStreams } = createApi({
-    depot,
+  const { app, routes, server, closeStreams } = createApi({
+    service,
     replication: { readiness: () => running.readiness, raft: () => replication.raft() },
-    doors: () => running.doors,
+    endpoints: () => running.doors,
     tally,
     traffic: { after: (at) => running.traffic.filter((sample) => sample.at > (at ?? 0)) },
     consolePage: async () => running.page,
@@ -151,10 +151,10 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     app,
     routes,
     server,
-    endStreams,
+    endStreams: closeStreams,
     port,
     cluster,
-    depot,
+    service,
     tally,
     fatal,
     http: supertest(server),
@@ -163,8 +163,8 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
 }
 
 /** Registers one more client behind the API's back. */
-export async function newClient(depot: ScriptedDepot): Promise<TestClient> {
-  const { client, secret } = await depot.registerClient(undefined);
+export async function newClient(service: ScriptedDepot): Promise<TestClient> {
+  const { client, secret } = await service.registerClient(undefined);
   return { clientId: client.clientId, secret, basic: basicOf(client.clientId, secret) };
 }
 
@@ -173,16 +173,16 @@ export function basicOf(clientId: string, secret: string): string {
 }
 
 /** The node's depot behind a script that decides nothing: until a test changes it, every answer is the depot's own. */
-function scripted({ depot: real, replication }: DepotNode): ScriptedDepot {
+function scripted({ service: real, replication }: DepotNode): ScriptedDepot {
   const failing =
-    <Asked extends unknown[], Answer>(verb: (...asked: Asked) => Promise<Answer>) =>
-    async (...asked: Asked): Promise<Answer> => {
-      const { failure } = depot;
-      depot.failure = undefined;
+    <RequestContext extends unknown[], Answer>(verb: (...asked: RequestContext) => Promise<Answer>) =>
+    async (...asked: RequestContext): Promise<Answer> => {
+      const { failure } = service;
+      service.failure = undefined;
       if (failure !== undefined) throw failure;
       return await verb(...asked);
     };
-  const depot: ScriptedDepot = {
+  const service: ScriptedDepot = {
     ...real,
     failure: undefined,
     readScript: undefined,
@@ -195,7 +195,7 @@ function scripted({ depot: real, replication }: DepotNode): ScriptedDepot {
     // A plain object, so that a test can spread it.
     uploads: {
       create: (...asked) => real.uploads.create(...asked),
-      look: (...asked) => real.uploads.look(...asked),
+      status: (...asked) => real.uploads.status(...asked),
       append: (...asked) => real.uploads.append(...asked),
       remove: (...asked) => real.uploads.remove(...asked),
     },
@@ -203,28 +203,29 @@ function scripted({ depot: real, replication }: DepotNode): ScriptedDepot {
     record: failing(real.record),
     addMember: failing(real.addMember),
     removeMember: failing(real.removeMember),
-    authenticate: (credentials) => depot.beforeCredentials.then(() => real.authenticate(credentials)),
-    authenticateAhead: (credentials) => depot.beforeCredentials.then(() => real.authenticateAhead(credentials)),
+    authenticate: (credentials) => service.beforeCredentials.then(() => real.authenticate(credentials)),
+    authenticateOptimistically: (credentials) =>
+      service.beforeCredentials.then(() => real.authenticateOptimistically(credentials)),
     async deposit(request) {
-      depot.depositsUnderWay++;
+      service.depositsUnderWay++;
       try {
         return await failing(real.deposit)(request);
       } catch (error) {
-        depot.depositErrors.push(error);
+        service.depositErrors.push(error);
         throw error;
       } finally {
-        depot.depositsUnderWay--;
+        service.depositsUnderWay--;
       }
     },
     async retrieve(grant, name) {
       const retrieval = await real.retrieve(grant, name);
       const { record } = retrieval;
       const { blob } = record;
-      const { readScript, sizeScript: sizeBytes = blob.sizeBytes } = depot;
+      const { readScript, sizeScript: sizeBytes = blob.sizeBytes } = service;
       if (readScript === undefined) return retrieval;
       return {
         record: { ...record, blob: { ...blob, sizeBytes } },
-        atHand: () => undefined,
+        readCached: () => undefined,
         async *read({ start, end }, signal) {
           const bytes = await collect(retrieval.read({ start, end: Math.min(end, blob.sizeBytes) }, signal));
           yield* readScript(bytes, signal);
@@ -233,14 +234,14 @@ function scripted({ depot: real, replication }: DepotNode): ScriptedDepot {
     },
     async clusterStatus() {
       const status = await real.clusterStatus();
-      return depot.statusScript?.(status) ?? status;
+      return service.statusScript?.(status) ?? status;
     },
   };
   replication.interfere = async (command, order) => {
-    if (command.type === "deposit") await depot.beforeDecision;
+    if (command.type === "deposit") await service.beforeDecision;
     return order();
   };
-  return depot;
+  return service;
 }
 
 function configOf(settings: ApiSettings): ApiConfig {

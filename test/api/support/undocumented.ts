@@ -1,5 +1,5 @@
 import type { Server, ServerResponse } from "node:http";
-import type { Reply } from "../../../node/door/exchange.ts";
+import type { ApiResponse } from "../../../node/door/exchange.ts";
 import { openApiDocument } from "../../../node/door/http/openapi.ts";
 import type { Route } from "../../../node/door/http/route.ts";
 
@@ -18,7 +18,7 @@ export function watchUndocumented(routes: readonly Route[], server: Server): Rea
   const undocumented = new Set<string>();
   const watch = ({ method = "" }: { method?: string }, response: ServerResponse): void => {
     response.once("finish", () => {
-      const { route } = (response as Reply).locals;
+      const { route } = (response as ApiResponse).locals;
       const operations = new Map(Object.entries(pathsOf(routes)?.[route] ?? {}));
       const operation = operations.get(method.toLowerCase()) ?? (method === "HEAD" ? operations.get("get") : undefined);
       const responses: Readonly<Record<string, unknown>> | undefined = operation?.responses;

@@ -21,7 +21,12 @@ export async function startPerson(settings: ApiSettings = {}): Promise<Person> {
 
 /** Puts a file under legal hold, which only S3 has a request for. */
 export async function hold({ api }: Person, name: string): Promise<void> {
-  const grant = await api.depot.authenticate(api.client);
+  const grant = await api.service.authenticate(api.client);
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
-  await api.depot.edit({ grant, name: parseFileName(name), terms: { attributes: { isHeld: true } }, preconditions });
+  await api.service.edit({
+    grant,
+    name: parseFileName(name),
+    metadata: { attributes: { isHeld: true } },
+    preconditions,
+  });
 }

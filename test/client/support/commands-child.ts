@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { createProgram } from "../../../cli/program.ts";
 import { DepositoClient, DepositoProblem, NodesUnreachable } from "../../../client/index.ts";
 import { type Fault, openFaultyLine } from "./faulty-line.ts";
-import { MovedTime } from "./moved-time.ts";
+import { FakeTime } from "./moved-time.ts";
 
 // Runs one command after the other as `deposito` does, in a time of its own, behind a line that may fail.
 
@@ -22,7 +22,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-const time = new MovedTime();
+const time = new FakeTime();
 let [stdout, stderr] = ["", ""];
 process.stdout.setMaxListeners(0).write = (text) => ((stdout += String(text)), true);
 process.stderr.setMaxListeners(0).write = (text) => ((stderr += String(text)), true);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, connect as dial, type Server, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { MovedTime } from "./moved-time.ts";
+import type { FakeTime } from "./moved-time.ts";
 
 /** What goes wrong between a client and a server. */
 export interface Fault {
@@ -15,7 +15,7 @@ export interface Fault {
 }
 
 /** A line to a port of this machine. While it holds bytes back, a second passes in each turn. */
-export async function openFaultyLine(port: number, time: MovedTime, first: Fault | undefined): Promise<FaultyLine> {
+export async function openFaultyLine(port: number, time: FakeTime, first: Fault | undefined): Promise<FaultyLine> {
   let fault = first;
   const passSeconds = async (isOver: (seconds: number) => boolean): Promise<void> => {
     for (let seconds = 0; !isOver(seconds); seconds++) {

@@ -1,5 +1,5 @@
 /** Time that runs as usual, and can be moved on: what is due by then happens at once. */
-export class MovedTime {
+export class FakeTime {
   readonly #due = new Map<NodeJS.Timeout, { readonly atMs: number; readonly act: () => void }>();
   #aheadMs = 0;
 

@@ -109,13 +109,13 @@ export class Files {
       const made = replicated.propose({
         type: "report-replicas",
         node: node.id,
-        life: replicated.life,
+        life: replicated.epoch,
         position: nextPosition(),
         reports: [report],
       });
       made.catch(() => undefined); // the group may be stopped while this is on its way
     };
-    replicated.onOwnTasks((rows) => rows.forEach(answer));
+    replicated.onLocalTasks((rows) => rows.forEach(answer));
     // And what was asked of it before.
     const own = { ...taskRange(node.id, undefined), limit: 10_000 };
     void replicated.catalog.range(own).then((rows) => rows.map(taskOfRow).forEach(answer));

@@ -17,7 +17,7 @@ export class GatedLog implements LogStore {
     lastIndex: logIndex(1),
     termRuns: [],
     commitIndex: logIndex(0),
-    lostPromises: false,
+    lostAcks: false,
     promised: { index: logIndex(0), term: term(0) },
   };
   readonly size = { entries: 0, sizeBytes: 0 };
@@ -52,7 +52,7 @@ export class GatedLog implements LogStore {
   reset(base: LogPosition): Promise<void> {
     return this.#gate(`reset ${base.index}`);
   }
-  promisesRefilled(): Promise<void> {
+  markAcksRestored(): Promise<void> {
     return this.#gate("refilled");
   }
   read(): Promise<readonly Entry[]> {

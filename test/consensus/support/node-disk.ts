@@ -16,8 +16,8 @@ import {
 import { silentLogger } from "../../../node/base/logger.ts";
 import { foundingWrites, readMeta } from "../../../node/catalog/apply.ts";
 import { encodeProposal } from "../../../node/catalog/codec.ts";
-import type { Command, Founding, MemberFacts } from "../../../node/catalog/types.ts";
-import { foundingOf } from "../../../node/consensus/founding.ts";
+import type { Command, Founding, MemberInfo } from "../../../node/catalog/types.ts";
+import { createFounding } from "../../../node/consensus/founding.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { openDataDirectory } from "../../../node/storage/data-directory.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
@@ -30,7 +30,7 @@ export function temporaryFolder(scope: { after(end: () => void): void }): string
   return folder;
 }
 
-export function member(id: string): MemberFacts {
+export function member(id: string): MemberInfo {
   const address = { host: "127.0.0.1", port: 1 };
   return {
     id: id as NodeId,
@@ -44,7 +44,7 @@ export function member(id: string): MemberFacts {
 
 /** The founding of a group of `ids`. */
 export function groupOf(...ids: readonly string[]): Founding {
-  return foundingOf("test", ids.map(member));
+  return createFounding("test", ids.map(member));
 }
 
 /** Opens the directory of one founding member, which is made where there is none, with what `found` makes. */
@@ -59,7 +59,7 @@ export async function openNodeDirectory(
     const incarnation = founding.members.find((each) => each.id === id)?.incarnation;
     await directory.claim(incarnation ?? newIncarnation());
     const { writes, meta } = found(founding);
-    await directory.found(founding, writes, meta.applied);
+    await directory.bootstrap(founding, writes, meta.applied);
   }
   return directory;
 }
@@ -67,7 +67,7 @@ export async function openNodeDirectory(
 /** A directory in the life that `self` tells of, which belongs to no group yet. */
 export async function openBlankDirectory(
   path: string,
-  self: Pick<MemberFacts, "id" | "incarnation">,
+  self: Pick<MemberInfo, "id" | "incarnation">,
 ): Promise<DataDirectory> {
   const directory = await openDirectory(path, self.id);
   await directory.claim(self.incarnation);
@@ -80,7 +80,7 @@ function openDirectory(path: string, nodeId: NodeId): Promise<DataDirectory> {
     nodeId,
     disk: systemDisk,
     logger: silentLogger,
-    appliedOf: (catalog) => readMeta(catalog).applied,
+    readApplied: (catalog) => readMeta(catalog).applied,
   });
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { systemChance } from "../../../node/base/chance.ts";
+import { systemRandom } from "../../../node/base/chance.ts";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
@@ -9,11 +9,11 @@ import { createMetrics } from "../../../node/base/metrics.ts";
 import type { RaftSettings } from "../../../node/base/settings.ts";
 import { foundingWrites } from "../../../node/catalog/apply.ts";
 import { currentLevel } from "../../../node/catalog/level.ts";
-import type { Founding, MemberFacts } from "../../../node/catalog/types.ts";
-import { type Successor, takePlace } from "../../../node/consensus/catalog-fetch.ts";
+import type { Founding, MemberInfo } from "../../../node/catalog/types.ts";
+import { type CatalogReplacement, installIfNewer } from "../../../node/consensus/catalog-fetch.ts";
 import { openReplicatedCatalog } from "../../../node/consensus/open-replicated-catalog.ts";
 import { defaultTuning, type ReplicationTuning } from "../../../node/consensus/options.ts";
-import { OwnStart } from "../../../node/consensus/own-start.ts";
+import { StartCounter } from "../../../node/consensus/own-start.ts";
 import type { ReplicatedCatalog } from "../../../node/consensus/replicated-catalog.ts";
 import { pullSnapshot } from "../../../node/consensus/snapshot-install.ts";
 import { catalogReachesLog } from "../../../node/consensus/start-state.ts";
@@ -82,7 +82,7 @@ export class ReplicationGroup {
       syncEveryEntries: 64,
       keepEntries: 64,
       // What a test cuts off shall need a snapshot, however small the catalog is.
-      keptPerCatalog: 0,
+      awayPeerCatalogRatio: 0,
       checkpointEntries: 16,
       quorumTimeoutMs: 5000,
       ...tuning,
@@ -155,7 +155,7 @@ export class ReplicationGroup {
   }
 
   /** Starts a blank node that `door` adds to the group first; what stood in its directory before is gone. */
-  async addNode(door: RunningNode, name: string, role: MemberFacts["role"] = "voter"): Promise<RunningNode> {
+  async addNode(door: RunningNode, name: string, role: MemberInfo["role"] = "voter"): Promise<RunningNode> {
     const facts = { ...member(name), role };
     rmSync(this.folderOf(facts.id), { recursive: true, force: true });
     const directory = await openBlankDirectory(this.folderOf(facts.id), facts);
@@ -179,14 +179,14 @@ export class ReplicationGroup {
         self,
         peers,
         sources: () => this.nodes.map((node) => node.id).filter((each) => each !== id),
-        begin: () => opened.installCatalog(),
-        atLeast: () => opened.log.recovered.base.index,
+        createInstaller: () => opened.installCatalog(),
+        minIndex: () => opened.log.recovered.base.index,
         clock: this.clock,
         logger: silentLogger,
         signal: new AbortController().signal,
       });
       await this.onSwitch(id);
-      await takePlace(pulled, undefined);
+      await installIfNewer(pulled, undefined);
       await directory.close();
       return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.found), former);
     }
@@ -202,33 +202,33 @@ export class ReplicationGroup {
       fatal.push(error);
       died.resolve(error);
     };
-    const heard = (node: NodeId) => this.#heard(id, node);
+    const gossipOf = (node: NodeId) => this.#heard(id, node);
     const replicated = await openReplicatedCatalog({
       self: id,
       incarnation,
       boots: directory.boots,
-      ownStart: new OwnStart(directory.starts, () => directory.countStart()),
+      startCounter: new StartCounter(directory.starts, () => directory.countStart()),
       stores,
       send: (to, frame) => this.#send(id, to, frame),
       queuedBytes: () => 0,
       peers,
-      heard,
-      isAsConfigured: (node) => this.isAsConfigured(node),
+      gossipOf,
+      isAtConfiguredAddress: (node) => this.isAsConfigured(node),
       refusal: () => undefined,
       settings: this.#settings,
       clock: this.clock,
-      chance: systemChance,
+      random: systemRandom,
       logger: silentLogger,
       metrics,
       tuning: this.#tuning,
-      hasReplaced: former !== undefined,
+      wasCatalogReplaced: former !== undefined,
       onFetched: (successor) => void this.#beginAnew(id, successor).catch(onFatal),
       onFatal,
     });
     const supervisor = new Supervisor({
       self: id,
-      group: replicated,
-      heard,
+      cluster: replicated,
+      gossipOf,
       graceMs: this.#graceMs,
       limits: { minFreeBytes: 0 },
       clock: this.clock,
@@ -252,14 +252,14 @@ export class ReplicationGroup {
     await node.directory.close();
   }
 
-  async #beginAnew(id: NodeId, successor: Successor): Promise<void> {
+  async #beginAnew(id: NodeId, successor: CatalogReplacement): Promise<void> {
     const begun = Promise.withResolvers<void>();
     this.#beginning.set(id, begun.promise);
     const node = this.node(id);
     try {
       await stopRun(node);
       await this.onSwitch(id);
-      await takePlace(successor, node.replicated.applied);
+      await installIfNewer(successor, node.replicated.applied);
       await node.directory.close();
       await this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.found), node);
     } finally {
@@ -331,7 +331,7 @@ export class ReplicationGroup {
   #heard(by: NodeId, node: NodeId): ReturnType<Gossip["of"]> {
     const replicated = this.#running.get(node)?.replicated;
     if (replicated === undefined) return undefined;
-    const { term, last, applied, lostPromises } = replicated.raft();
+    const { term, last, applied, lostAcks } = replicated.raft();
     const status = nodeStatus(node, {
       build: { version: "1.0.0", level: this.levels.get(node) ?? currentLevel },
       wallMs: this.clockOffsets.has(node) ? this.clock.wallMs() + (this.clockOffsets.get(node) ?? 0) : undefined,
@@ -340,7 +340,7 @@ export class ReplicationGroup {
       applied,
       freeBytes: 2,
       takesBytes: this.fits(node),
-      lostPromises,
+      lostPromises: lostAcks,
       consensus: replicated.consensus(),
     });
     const isConnected = this.acquainted && !this.#cut.has(node) && !this.#cut.has(by);

@@ -14,7 +14,7 @@ export const noEffects: Effects = {
   refusedMembership: undefined,
   loads: [],
   snapshotNeeded: undefined,
-  contradicted: undefined,
+  committedConflict: undefined,
   leadership: undefined,
 };
 
@@ -39,8 +39,8 @@ export class ScriptedCore implements ConsensusCore {
 
   /** All that these tests ask for. */
   status(): RaftStatus {
-    const { lostPromises, commitIndex } = this;
-    return { lostPromises, commitIndex } as Partial<RaftStatus> as RaftStatus;
+    const { lostPromises: lostAcks, commitIndex } = this;
+    return { lostAcks, commitIndex } as Partial<RaftStatus> as RaftStatus;
   }
 }
 

@@ -5,14 +5,14 @@ import { GatedLog } from "./gated-log.ts";
 import { ScriptedCore, tick } from "./scripted-core.ts";
 
 export const noEvents: DriverEvents = {
-  logged: () => undefined,
+  appended: () => undefined,
   committed: () => undefined,
   readsConfirmed: () => undefined,
   readsRefused: () => undefined,
   leadership: () => undefined,
   snapshotNeeded: () => undefined,
   contradicted: () => undefined,
-  refilled: () => undefined,
+  acksRecovered: () => undefined,
 };
 
 /** A driver whose core says what the test wants, and whose disk writes when the test lets it. */
@@ -32,9 +32,9 @@ export function buildDriver(
     send: (each) => sent.push(each),
     events: { ...noEvents, ...options.events },
     onFatal: (error) => fatal.push(error),
-    room: () => parts.room,
+    backpressure: () => parts.room,
     onSynced: (_durationMs, entries) => synced.push(entries),
-    fullRoundBytes: 1 << 20,
+    maxProposalBatchBytes: 1 << 20,
   });
   const step = (effects: Partial<Effects>) => {
     core.script.push(effects);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { digestField } from "../../../client/sha256.ts";
+import { digestHeader } from "../../../client/sha256.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 
 /** A file as the stand-in for a node has it. */
@@ -234,7 +234,7 @@ function etagOf(file: StoredFile | undefined): string {
 function fieldsOf(file: StoredFile) {
   const etag = etagOf(file);
   const length = { "content-length": Buffer.byteLength(file.bytes), "content-type": "text/plain" };
-  return { ...length, "deposito-version": file.version, etag, "repr-digest": digestField(etag.slice(1, -1)) };
+  return { ...length, "deposito-version": file.version, etag, "repr-digest": digestHeader(etag.slice(1, -1)) };
 }
 
 function reply(response: ServerResponse, body: unknown, status = 200, type = "application/json"): void {

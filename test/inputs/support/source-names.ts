@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { S3Error } from "../../../node/door/s3/errors.ts";
-import { chooseOperation, isSubresource } from "../../../node/door/s3/operations.ts";
+import { isSubresource, routeRequest } from "../../../node/door/s3/operations.ts";
 
 const folder = join(import.meta.dirname, "../../../node/door");
 const sourceOf = (pattern: string) =>
@@ -23,7 +23,7 @@ export function s3Operations(): readonly string[] {
       ["", "key"].flatMap((key) => {
         const query = new Map(subresource === undefined ? [] : [[subresource, ""]]);
         try {
-          return chooseOperation({ request: { method }, query, bucket: "bucket", key }).route;
+          return routeRequest({ request: { method }, query, bucket: "bucket", key }).route;
         } catch (error) {
           if (error instanceof S3Error) return [];
           throw error;

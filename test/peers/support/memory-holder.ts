@@ -2,18 +2,18 @@ import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { type BlobId, type NodeId, type Sha256, type Staged, staged } from "../../../node/base/ids.ts";
-import type { BlobFacts } from "../../../node/catalog/types.ts";
+import type { BlobInfo } from "../../../node/catalog/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
 /** A node's disk in memory: keeps what it is given, checks every digest, and can be told to misbehave as disks do. */
 export class MemoryHolder implements LocalHolder {
-  readonly blobs = new Map<BlobId, { readonly facts: BlobFacts; readonly bytes: Buffer; readonly staged: Staged }>();
+  readonly blobs = new Map<BlobId, { readonly facts: BlobInfo; readonly bytes: Buffer; readonly staged: Staged }>();
   /** How many blobs each call of `storeSmall` brought. */
   readonly batches: number[] = [];
   /** What came with each blob of them. */
   readonly checksums: (number | undefined)[] = [];
-  readonly pulls: { readonly from: NodeId; readonly facts: BlobFacts }[] = [];
+  readonly pulls: { readonly from: NodeId; readonly facts: BlobInfo }[] = [];
   aborted = 0;
   /** Thrown by everything that would store. */
   refuseWith: Error | undefined;
@@ -82,9 +82,9 @@ export class MemoryHolder implements LocalHolder {
     this.checksums.push(...blobs.map(({ checksum }) => checksum));
     await this.beforeWrite();
     if (this.refuseWith !== undefined) throw this.refuseWith;
-    return blobs.map(({ facts, bytes }) => {
-      if (createHash("sha256").update(bytes).digest("hex") !== facts.sha256) return { failed: "digest-mismatch" };
-      return { ...facts, staged: this.keep(facts, Buffer.from(bytes)) };
+    return blobs.map(({ info, bytes }) => {
+      if (createHash("sha256").update(bytes).digest("hex") !== info.sha256) return { failed: "digest-mismatch" };
+      return { ...info, staged: this.keep(info, Buffer.from(bytes)) };
     });
   }
 
@@ -98,14 +98,14 @@ export class MemoryHolder implements LocalHolder {
     return this.#chunks(blob.bytes.subarray(range.start, range.end));
   }
 
-  async pull(from: NodeId, facts: BlobFacts): Promise<Staged> {
+  async pull(from: NodeId, facts: BlobInfo): Promise<Staged> {
     this.pulls.push({ from, facts });
     await this.beforePull();
     if (this.refuseWith !== undefined) throw this.refuseWith;
     return staged(77);
   }
 
-  async copy(source: BlobId, facts: BlobFacts): Promise<Staged> {
+  async copy(source: BlobId, facts: BlobInfo): Promise<Staged> {
     const blob = this.blobs.get(source);
     if (blob === undefined) throw new DepositoError("blob-not-found", `no blob ${source}`);
     return this.keep(facts, blob.bytes);
@@ -115,7 +115,7 @@ export class MemoryHolder implements LocalHolder {
     for (const blobId of blobIds) this.blobs.delete(blobId);
   }
 
-  keep(facts: BlobFacts, bytes: Buffer): Staged {
+  keep(facts: BlobInfo, bytes: Buffer): Staged {
     this.#last += 1;
     this.blobs.set(facts.blobId, { facts, bytes, staged: staged(this.#last) });
     return staged(this.#last);

@@ -17,12 +17,12 @@ import {
   term,
 } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
-import type { Address, BlobFacts, MemberFacts } from "../../../node/catalog/types.ts";
+import type { Address, BlobInfo, MemberInfo } from "../../../node/catalog/types.ts";
 import type { PeerDeadlines } from "../../../node/peers/call-lines.ts";
 import type { PeerEncryption } from "../../../node/peers/encryption.ts";
 import { createPeerClient } from "../../../node/peers/peer-client.ts";
 import { createPeerPort, type PeerPortOptions } from "../../../node/peers/peer-port.ts";
-import { type AcceptingPeerStreams, DialedPeerStreams } from "../../../node/peers/peer-streams.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/peer-streams.ts";
 import type { PeerServices } from "../../../node/peers/serving.ts";
 import type {
   PeerClient,
@@ -31,7 +31,7 @@ import type {
   PeerStreamEvents,
   SnapshotSource,
 } from "../../../node/peers/types.ts";
-import { ChunkBuffers } from "../../../node/storage/blobs/chunk-buffers.ts";
+import { ReadBufferPool } from "../../../node/storage/blobs/chunk-buffers.ts";
 import type { LocalHolder, LostReplica } from "../../../node/storage/holder.ts";
 import type { UploadHolder } from "../../../node/storage/uploads/upload-holder.ts";
 import { MemoryHolder } from "./memory-holder.ts";
@@ -49,7 +49,7 @@ export function nodeId(text: string): NodeId {
   return ok(parseNodeId(text));
 }
 
-export function factsOf(bytes: Uint8Array, blobId: BlobId = newBlobId()): BlobFacts {
+export function factsOf(bytes: Uint8Array, blobId: BlobId = newBlobId()): BlobInfo {
   const sha256 = ok(parseSha256(createHash("sha256").update(bytes).digest("hex")));
   return { blobId, sizeBytes: bytes.length, sha256 };
 }
@@ -71,12 +71,12 @@ export class Group {
     return {
       self: { ...own, ...changes },
       peers: () => [...this.members].filter(([id]) => id !== self).map(([id, { address }]) => ({ id, address })),
-      admits: (node, incarnation) => this.members.get(node)?.incarnation === incarnation,
-      missed: () => undefined,
+      isMember: (node, incarnation) => this.members.get(node)?.incarnation === incarnation,
+      reportUnreachable: () => undefined,
     };
   }
 
-  record(id: NodeId): MemberFacts {
+  record(id: NodeId): MemberInfo {
     const { incarnation, address } = ok(this.members.get(id));
     return { id, incarnation, role: "voter", zone: "a", api: address, peer: address };
   }
@@ -124,7 +124,7 @@ const noSnapshots: SnapshotSource = {
 };
 
 const notHere = () => Promise.reject(new DepositoError("upload-not-found", "there are no uploads here"));
-const noUploads: UploadHolder = { create: notHere, look: notHere, append: notHere, remove: notHere };
+const noUploads: UploadHolder = { create: notHere, status: notHere, append: notHere, remove: notHere };
 
 /** Starts one node of the group: its peer port, and its streams to the others. */
 export async function startNode(group: Group, id: NodeId, changes: NodeChanges = {}): Promise<TestNode> {
@@ -135,7 +135,7 @@ export async function startNode(group: Group, id: NodeId, changes: NodeChanges =
   const fatal: unknown[] = [];
   const { otherSecret, peerEncryption } = changes;
   const secrets = { secret: changes.secret ?? secret, otherSecret, peerEncryption };
-  const streams = new DialedPeerStreams({
+  const streams = new SocketPeerStreams({
     directory,
     ...secrets,
     events,
@@ -151,7 +151,7 @@ export async function startNode(group: Group, id: NodeId, changes: NodeChanges =
     uploads: changes.uploads ?? noUploads,
     snapshots: changes.snapshots ?? noSnapshots,
     streams,
-    buffers: new ChunkBuffers(),
+    buffers: new ReadBufferPool(),
     reportLost: (replica: LostReplica) => void lost.push(replica),
   };
   const port = createPeerPort({
@@ -159,7 +159,7 @@ export async function startNode(group: Group, id: NodeId, changes: NodeChanges =
     ...secrets,
     hello: () => ({ self: group.record(id), roster: undefined }),
     services: changes.services ?? (() => services),
-    notServing: changes.notServing ?? (() => new DepositoError("no-quorum", "this node is still starting")),
+    unavailableError: changes.notServing ?? (() => new DepositoError("no-quorum", "this node is still starting")),
     clock: changes.clock ?? systemClock,
     logger: silentLogger,
     uploadIdleMs: changes.uploadIdleMs ?? 30_000,

@@ -5,11 +5,15 @@ import { after } from "node:test";
 import { type Clock, systemClock } from "../../../node/base/clock.ts";
 import { type ErrorCode, hasCode } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { GroupSecrets } from "../../../node/peers/encryption.ts";
+import type { ClusterSecrets } from "../../../node/peers/encryption.ts";
 import { encodeMessage } from "../../../node/peers/exchange.ts";
 import { type Frame, frameTypes } from "../../../node/peers/frames.ts";
-import { accept, type Handshake, handshakeOf as nodeHandshake } from "../../../node/peers/handshake.ts";
-import { SocketLine } from "../../../node/peers/line.ts";
+import {
+  accept,
+  type HandshakeContext,
+  createHandshakeContext as nodeHandshake,
+} from "../../../node/peers/handshake.ts";
+import { SocketConnection } from "../../../node/peers/line.ts";
 import type { PeerDirectory } from "../../../node/peers/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { Group, type NodeChanges, nodeId, ok, secret, startNode, type TestNode } from "./nodes.ts";
@@ -66,9 +70,9 @@ export class OutlastingClock extends ManualClock {
 /** What a node of a test proves itself with. */
 export function handshakeOf(
   directory: PeerDirectory,
-  secrets: GroupSecrets = { secret },
+  secrets: ClusterSecrets = { secret },
   clock: Clock = systemClock,
-): Handshake {
+): HandshakeContext {
   return nodeHandshake({ ...secrets, directory, clock }, 3_000);
 }
 
@@ -76,14 +80,14 @@ export function handshakeOf(
 export async function answerInPlaceOf(
   group: Group,
   id: NodeId,
-  answer: (frame: Frame, line: SocketLine) => void,
+  answer: (frame: Frame, line: SocketConnection) => void,
   opened: (socket: Socket) => void = () => undefined,
 ): Promise<void> {
   const own = handshakeOf(group.directory(id));
   const { port } = await rawServer((socket) => {
     accept(own, socket, () => undefined).then(
       () => {
-        const line = new SocketLine(socket);
+        const line = new SocketConnection(socket);
         line.listen({ frame: (frame) => answer(frame, line), closed: () => undefined });
         opened(socket);
       },
@@ -94,7 +98,7 @@ export async function answerInPlaceOf(
 }
 
 /** Answers every call with the same. */
-export function always(args: unknown, ...bytes: readonly Uint8Array[]): (frame: Frame, line: SocketLine) => void {
+export function always(args: unknown, ...bytes: readonly Uint8Array[]): (frame: Frame, line: SocketConnection) => void {
   return ({ type, number }, line) => {
     if (type === frameTypes.call) line.send(encodeMessage("answer", number, args, bytes), "urgent");
   };

@@ -1,17 +1,17 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId, Staged } from "../../../node/base/ids.ts";
-import type { BlobFacts } from "../../../node/catalog/types.ts";
+import type { BlobInfo } from "../../../node/catalog/types.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
 
 /** Stores a batch of one blob on a peer. */
 export async function storeOne(
   client: PeerClient,
   to: NodeId,
-  facts: BlobFacts,
+  info: BlobInfo,
   bytes: Uint8Array,
   checksum?: number,
 ): Promise<Staged> {
-  const [staged] = await client.storeSmall(to, [{ facts, bytes, checksum }]);
+  const [staged] = await client.storeSmall(to, [{ info, bytes, checksum }]);
   if (staged === undefined) throw new DepositoError("digest-mismatch", "the blob arrived damaged");
   return staged;
 }

@@ -3,7 +3,7 @@ import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
 import { dial as dialNode, type Purpose } from "../../../node/peers/handshake.ts";
 import type { PeerStreamsOptions, StreamTiming } from "../../../node/peers/outgoing-stream.ts";
-import { DialedPeerStreams } from "../../../node/peers/peer-streams.ts";
+import { SocketPeerStreams } from "../../../node/peers/peer-streams.ts";
 import type { PeerDirectory, PeerFrame } from "../../../node/peers/types.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { type Group, ok, RecordedEvents, secret, type TestNode } from "./nodes.ts";
@@ -36,7 +36,7 @@ export function streamOptionsOf(group: Group, id: NodeId, changes: Partial<PeerS
 /** The streams of one node alone, without a port, and what happens on them. */
 export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}, timing?: StreamTiming) {
   const { events, options } = streamOptionsOf(group, id, changes);
-  const streams = new DialedPeerStreams(options, timing);
+  const streams = new SocketPeerStreams(options, timing);
   atEnd(() => streams.close());
   return { streams, events };
 }

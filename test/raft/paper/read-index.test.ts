@@ -125,8 +125,8 @@ test("ReadIndex §6.4: an answer from before what is committed here shows that v
   solo.receive(n2, heartbeat({ term: 2 }));
   solo.step({ type: "read", position: 1 });
   const answer = { type: "read-index-response", term: term(2), position: 1, lastIndex: logIndex(2) } as const;
-  const { contradicted, confirmedReads, refusedReads } = solo.receive(n2, { ...answer, readIndex: logIndex(2) });
-  assert.deepEqual([contradicted, confirmedReads, refusedReads], [at(3, 1), [], [1]]);
+  const { committedConflict, confirmedReads, refusedReads } = solo.receive(n2, { ...answer, readIndex: logIndex(2) });
+  assert.deepEqual([committedConflict, confirmedReads, refusedReads], [at(3, 1), [], [1]]);
 });
 
 test("ReadIndex §6.4: a voter that asks confirms by asking: leader and door are a majority of three", () => {

@@ -180,12 +180,12 @@ test("Raft §5.4.3: an entry that contradicts a committed one changes nothing, a
   const entries = entriesOf([1, 1]);
   solo.receive(n2, { type: "append-request", term: term(1), previous: at(0, 0), entries, commitIndex: at(2, 1).index });
   const other = { ...at(1, 2), kind: "command", data: new Uint8Array() } as const;
-  const { contradicted, append, messages } = solo.receive(n3, {
+  const { committedConflict, append, messages } = solo.receive(n3, {
     type: "append-request",
     term: term(2),
     previous: at(0, 0),
     entries: [other],
     commitIndex: at(0, 0).index,
   });
-  assert.deepEqual([contradicted, append, messages], [at(1, 1), [], []]);
+  assert.deepEqual([committedConflict, append, messages], [at(1, 1), [], []]);
 });

@@ -6,7 +6,7 @@ import type { Right } from "../../../node/catalog/access-keys.ts";
 import { DepotCluster } from "../../support/depot-cluster.ts";
 import { elements } from "./answers.ts";
 import { HttpClient } from "./http-client.ts";
-import { type Asked, S3Client } from "./s3-client.ts";
+import { type RequestContext, S3Client } from "./s3-client.ts";
 
 export const publicRead = { "x-amz-acl": "public-read" };
 
@@ -34,17 +34,18 @@ export function versioning(status: "Enabled" | "Suspended"): string {
 export async function openBuckets(level?: number, nodes = 1) {
   const cluster = await DepotCluster.start({ nodes, clusterSecret: "the secret", ...(level && { level }) });
   const [door, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
-  const { depot, replication } = cluster.node(0);
-  const status = async (method: string, path: string, asked?: Asked) => (await door.ask(method, path, asked)).status;
+  const { service, replication } = cluster.node(0);
+  const status = async (method: string, path: string, asked?: RequestContext) =>
+    (await door.ask(method, path, asked)).status;
   return {
     cluster,
-    depot,
+    service,
     replication,
     door,
     api,
     status,
     /** A request that must succeed. */
-    async must(method: string, path: string, asked?: Asked) {
+    async must(method: string, path: string, asked?: RequestContext) {
       const answer = await door.ask(method, path, asked);
       assert.ok(answer.status < 300, `${method} ${path}: ${answer.status} ${answer.text}`);
       return answer;
@@ -55,7 +56,7 @@ export async function openBuckets(level?: number, nodes = 1) {
       return answer.resume().statusCode;
     },
     async key(can: Right, folder = "") {
-      const { key, secret } = await depot.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+      const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
       return { clientId: key.keyId, secret };
     },
     listed: async () => elements((await door.ask("GET", "/")).text, "Name"),

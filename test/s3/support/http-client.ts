@@ -4,7 +4,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:ht
 import { buffer } from "node:stream/consumers";
 import { silentLogger } from "../../../node/base/logger.ts";
 import { createMetrics } from "../../../node/base/metrics.ts";
-import { DoorTally } from "../../../node/depot/door-tally.ts";
+import { RequestLatencies } from "../../../node/depot/door-tally.ts";
 import { defaultApiLimits } from "../../../node/door/context.ts";
 import { createApi } from "../../../node/door/http/api.ts";
 import type { DepotCluster } from "../../support/depot-cluster.ts";
@@ -38,15 +38,15 @@ export class HttpClient {
 
   /** Closed after the test, suite or file that called this. */
   static async open(cluster: DepotCluster, at: number): Promise<HttpClient> {
-    const { id, depot, replication } = cluster.node(at);
+    const { id, service, replication } = cluster.node(at);
     const { clock } = cluster;
     const unused = () => assert.fail("it is not asked for");
     const { server } = createApi({
-      depot,
+      service,
       replication,
       clock,
       self: id,
-      tally: new DoorTally(clock),
+      tally: new RequestLatencies(clock),
       traffic: { after: unused },
       backup: unused,
       consolePage: async () => undefined,

@@ -8,7 +8,7 @@ export function startS3Nodes(nodes = 1): Promise<DepotCluster> {
 }
 
 /** Such nodes, and a client at the S3 door of the first one. */
-export async function openDoor(
+export async function startS3Server(
   nodes = 1,
   limits: Partial<ApiLimits> = {},
 ): Promise<{ readonly cluster: DepotCluster; readonly door: S3Client }> {

@@ -3,25 +3,25 @@ import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request, type Server } from "node:http";
 import { text } from "node:stream/consumers";
 import { after } from "node:test";
-import { systemChance } from "../../../node/base/chance.ts";
+import { systemRandom } from "../../../node/base/chance.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
 import { createMetrics } from "../../../node/base/metrics.ts";
-import { DoorTally } from "../../../node/depot/door-tally.ts";
+import { RequestLatencies } from "../../../node/depot/door-tally.ts";
 import type { AuditLog } from "../../../node/door/audit-log.ts";
-import { type ApiLimits, type DoorShares, defaultApiLimits } from "../../../node/door/context.ts";
+import { type AdmissionControl, type ApiLimits, defaultApiLimits } from "../../../node/door/context.ts";
 import { HttpMetrics } from "../../../node/door/http-metrics.ts";
-import { createS3Door } from "../../../node/door/s3/door.ts";
+import { createS3Server } from "../../../node/door/s3/door.ts";
 import type { DepotCluster } from "../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { signRequest } from "./sign-request.ts";
 
-export interface Answer {
+export interface S3Response {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
 }
 
-export interface Asked {
+export interface RequestContext {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
   /** Whose request it is; left out: the cluster's client. */
@@ -33,7 +33,7 @@ export class S3Client {
   readonly #cluster: DepotCluster;
   readonly #server: Server;
   readonly fatal: unknown[] = [];
-  readonly tally: DoorTally;
+  readonly tally: RequestLatencies;
   readonly metrics = createMetrics();
   port = 0;
 
@@ -41,21 +41,21 @@ export class S3Client {
     cluster: DepotCluster,
     at: number,
     limits: Partial<ApiLimits>,
-    shares?: DoorShares,
+    admission?: AdmissionControl,
     audit?: AuditLog,
     trustedProxies: readonly string[] = [],
   ) {
-    const { id, depot, replication } = cluster.node(at);
+    const { id, service, replication } = cluster.node(at);
     const unused = () => {
       throw new Error("S3 has no use for it");
     };
     const { clock } = cluster;
     this.#cluster = cluster;
-    this.tally = new DoorTally(clock);
-    this.#server = createS3Door({
-      depot,
+    this.tally = new RequestLatencies(clock);
+    this.#server = createS3Server({
+      service,
       clock,
-      chance: systemChance,
+      random: systemRandom,
       self: id,
       replication,
       tally: this.tally,
@@ -68,11 +68,11 @@ export class S3Client {
         limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 },
       },
       metrics: createMetrics(),
-      requests: new HttpMetrics(this.metrics),
+      httpMetrics: new HttpMetrics(this.metrics),
       logger: silentLogger,
       onFatal: (error) => this.fatal.push(error),
       limits: { ...defaultApiLimits, ...limits },
-      shares,
+      admission,
       audit,
       settings: { domains: ["s3.test"], storageClasses: { ONEZONE_IA: 1 } },
       defaultReplicas: 2,
@@ -84,7 +84,7 @@ export class S3Client {
     cluster: DepotCluster,
     at: number,
     limits: Partial<ApiLimits> = {},
-    shares?: DoorShares,
+    shares?: AdmissionControl,
     audit?: AuditLog,
   ): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, at, limits, shares, audit));
@@ -102,12 +102,16 @@ export class S3Client {
   }
 
   /** `url` is sent as it is. */
-  async ask(method: string, url: string, asked: Asked = {}): Promise<Answer> {
+  async ask(method: string, url: string, asked: RequestContext = {}): Promise<S3Response> {
     return await this.send(method, url, { ...asked, headers: this.sign(method, url, asked) });
   }
 
   /** The same without adding a signature. */
-  async send(method: string, url: string, { headers = {}, ...asked }: Omit<Asked, "as"> = {}): Promise<Answer> {
+  async send(
+    method: string,
+    url: string,
+    { headers = {}, ...asked }: Omit<RequestContext, "as"> = {},
+  ): Promise<S3Response> {
     const { port } = this;
     const sent = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false });
     sent.end(Buffer.from(asked.body ?? "")); // with text, the header fields would be sent as UTF-8, too
@@ -116,7 +120,7 @@ export class S3Client {
   }
 
   /** The header fields of a request, with its signature. */
-  sign(method: string, url: string, { as, ...asked }: Asked = {}): Readonly<Record<string, string>> {
+  sign(method: string, url: string, { as, ...asked }: RequestContext = {}): Readonly<Record<string, string>> {
     const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
     return signRequest({
       ...asked,

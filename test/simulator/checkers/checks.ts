@@ -4,7 +4,7 @@ import type { CatalogMeta } from "../../../node/catalog/apply.ts";
 import { digestHex } from "../../../node/catalog/digest.ts";
 import { readLevel } from "../../../node/catalog/tables.ts";
 import type { FileRecord } from "../../../node/catalog/types.ts";
-import type { ReplicationWitness } from "../../../node/consensus/options.ts";
+import type { ReplicationObserver } from "../../../node/consensus/options.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";
 import { must, Violation } from "../violation.ts";
@@ -91,7 +91,7 @@ export class Checks {
     if (frame.type === "raft") this.#guard(() => this.consensus.sent(from, to, frame.message));
   }
 
-  witnessOf(node: NodeId): ReplicationWitness {
+  witnessOf(node: NodeId): ReplicationObserver {
     return {
       watch: (core, from, meta) => {
         this.#begun.add(node);
@@ -120,7 +120,7 @@ export class Checks {
           this.publicNames.applied(node, catalog);
         }),
       installed: () => this.#world.coverage.count("snapshots installed"),
-      began: () => {
+      firstCatalogInstalled: () => {
         const isBack = this.#begun.has(node);
         this.#world.coverage.count(isBack ? "catalog reinstalled on start" : "catalogs of newcomers");
       },

@@ -1,6 +1,6 @@
 import { type LogIndex, logIndex, type NodeId, type Term, term as termOf } from "../../../node/base/ids.ts";
 import { ConfigurationHistory } from "../../../node/raft/configuration-history.ts";
-import { isAtLeast } from "../../../node/raft/log-position.ts";
+import { isUpToDateWith } from "../../../node/raft/log-position.ts";
 import type {
   ConsensusCore,
   Effects,
@@ -79,7 +79,7 @@ export class ConsensusChecks {
   }
 
   started(node: NodeId, from: RaftOptions): void {
-    const { hardState, lostPromises, logBase, termRuns, lastIndex, applied } = from;
+    const { hardState, lostAcks, logBase, termRuns, lastIndex, applied } = from;
     const promises = this.#promisesOf(node);
     must("PromisesSurvive", hardState.term >= promises.term, () => {
       return `${node} promised in term ${promises.term} and restarts in ${hardState.term}`;
@@ -88,11 +88,11 @@ export class ConsensusChecks {
     must("OneVotePerTerm", vote === undefined || hardState.votedFor === vote, () => {
       return `${node} voted for ${vote} in term ${hardState.term} and restarts with ${hardState.votedFor}`;
     });
-    const keeps = lostPromises || lastIndex >= promises.index || logBase.index >= promises.index;
+    const keeps = lostAcks || lastIndex >= promises.index || logBase.index >= promises.index;
     must("PromisesSurvive", keeps, () => {
       return `${node} acknowledged ${promises.index} and restarts with ${lastIndex}, without a doubt`;
     });
-    if (lostPromises) this.#coverage.count("lost promises found");
+    if (lostAcks) this.#coverage.count("lost promises found");
     const watched: Watched = {
       node,
       log: new LogView(logBase, termRuns, lastIndex),
@@ -105,9 +105,9 @@ export class ConsensusChecks {
       committedBefore: applied,
       configurationEntries: [],
       votesHeard: { term: hardState.term, voters: new Set() },
-      isRefilling: lostPromises,
+      isRefilling: lostAcks,
     };
-    watched.configurations.adopt(from.entries);
+    watched.configurations.append(from.entries);
     for (const { kind, index } of from.entries) if (kind === "configuration") watched.configurationEntries.push(index);
     this.#watched.set(node, watched);
     this.#claimed = Math.max(this.#claimed, applied);
@@ -139,11 +139,11 @@ export class ConsensusChecks {
       watched.persisted = Math.max(watched.persisted, input.last.index);
     if (input.type === "trimmed") watched.log.trim(input.through);
     if (input.type === "message") checkVotes(watched, input.from, input.message, effects, this.#promisesOf(node).last);
-    const { contradicted } = effects;
+    const { committedConflict } = effects;
     must(
       "Invariant",
-      contradicted === undefined,
-      () => `${node} has committed ${contradicted?.index}, and its leader something else`,
+      committedConflict === undefined,
+      () => `${node} has committed ${committedConflict?.index}, and its leader something else`,
     );
     this.#checkHardState(watched, effects);
     // A leader that steps down may overwrite its log in the same step.
@@ -155,7 +155,7 @@ export class ConsensusChecks {
     this.#checkCommit(watched, effects, core);
     this.#checkCommitted(watched, effects.committed);
     this.#checkReads(watched, effects);
-    if (watched.isRefilling && !core.status().lostPromises) {
+    if (watched.isRefilling && !core.status().lostAcks) {
       watched.isRefilling = false;
       this.#coverage.count("lost promises refilled");
     }
@@ -190,7 +190,7 @@ export class ConsensusChecks {
       });
       if (term === undefined) return;
       const last = { index: matchIndex, term };
-      if (isAtLeast(last, promises.last)) promises.last = last;
+      if (isUpToDateWith(last, promises.last)) promises.last = last;
     }
   }
 
@@ -241,7 +241,7 @@ export class ConsensusChecks {
     log.append(append);
     for (const { kind, index } of append) if (kind === "configuration") watched.configurationEntries.push(index);
     if (append.some(({ kind }) => kind === "configuration")) {
-      configurations.adopt(append);
+      configurations.append(append);
       if (configurations.current.outgoing.length > 0 && role?.role === "leader")
         this.#coverage.count("joint configurations");
       const open = watched.configurationEntries.filter((index) => index > core.status().commitIndex);
@@ -329,7 +329,7 @@ export class ConsensusChecks {
         must("StateMachineSafety", isSame, () => `${node} is handed another entry ${index} than others`);
       }
     }
-    if (entries.length > 0) watched.configurations.settleThrough(watched.committed as LogIndex);
+    if (entries.length > 0) watched.configurations.compactThrough(watched.committed as LogIndex);
   }
 
   /** What is committed is on the disks of a majority; of both majorities while the configuration is joint. */

@@ -1,6 +1,6 @@
 import type { NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConfigurationHistory } from "../../../node/raft/configuration-history.ts";
-import { isAtLeast } from "../../../node/raft/log-position.ts";
+import { isUpToDateWith } from "../../../node/raft/log-position.ts";
 import type { Effects, LogPosition, RaftMessage } from "../../../node/raft/types.ts";
 import { must } from "../violation.ts";
 import type { LogView } from "./log-view.ts";
@@ -38,7 +38,7 @@ export function checkVotes(
     (sent) => sent.message.type === "vote-response" && sent.message.granted,
   );
   if (!isGranted) return;
-  const hasPromised = !watched.isRefilling || isAtLeast(message.last, promised);
+  const hasPromised = !watched.isRefilling || isUpToDateWith(message.last, promised);
   must("NoDoubtfulVote", hasPromised, () => {
     return `${node} lost some of what it acknowledged up to ${promised.index}, and votes for ${from}, who may lack that`;
   });

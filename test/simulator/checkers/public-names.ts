@@ -1,6 +1,6 @@
 import type { ClientId, NodeId } from "../../../node/base/ids.ts";
 import { foldersIn } from "../../../node/catalog/folders/lookup.ts";
-import { type PublicName, parsePublicName, readOwner } from "../../../node/catalog/publications.ts";
+import { type PublicName, parsePublicName, readPublicNameOwner } from "../../../node/catalog/publications.ts";
 import type { CatalogView } from "../../../node/catalog/types.ts";
 import { must } from "../violation.ts";
 
@@ -22,7 +22,7 @@ export class PublicNames {
   applied(node: NodeId, catalog: CatalogView | undefined): void {
     if (catalog === undefined || this.#clients.size === 0) return;
     for (const name of publicNames) {
-      const owner = readOwner(catalog, name);
+      const owner = readPublicNameOwner(catalog, name);
       const having = [...this.#clients].filter((id) =>
         foldersIn(catalog, id, publishedBucket).some(({ publication }) => publication?.name === name),
       );

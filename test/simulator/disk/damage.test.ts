@@ -105,7 +105,7 @@ test("simulated disk: a slot of the hard state that was written to the wrong pag
     misdirected += disk.events.of("write-misdirected");
     const { stores, blobs } = await openAll(disk.boot());
     for (const each of await honestyOf(history, stores, blobs)) assert.equal(each, "hard-state", `seed ${seed}`);
-    if (stores.log.recovered.lostPromises) doubts += 1;
+    if (stores.log.recovered.lostAcks) doubts += 1;
     disk.crash("kill");
   }
   t.diagnostic(`${doubts} of ${misdirected} were met on the next start`);

@@ -49,7 +49,7 @@ export async function openAll(
 ): Promise<{ readonly stores: OpenedStores; readonly blobs: BlobStoreOnDisk }> {
   const directory = await openDirectory({ path, disk });
   if (directory.identity === undefined) await directory.claim(incarnation);
-  if (directory.identity?.clusterId === undefined) await directory.found(founding, [appliedRow(base)], base);
+  if (directory.identity?.clusterId === undefined) await directory.bootstrap(founding, [appliedRow(base)], base);
   const stores = await directory.open();
   const { boots } = directory;
   const segments = { ...tinySegments, limitBytes: smallBlobBytes };
@@ -190,7 +190,7 @@ async function storeBlobs({ random, history }: DiskWorkOptions, store: BlobStore
   const remove = async (blobs: readonly TestBlob[]) => {
     note(blobs, "removing");
     try {
-      await store.remove(blobs.map(({ facts }) => facts.blobId));
+      await store.remove(blobs.map(({ info }) => info.blobId));
       note(blobs, "removed");
     } catch (error) {
       // A disk may be too full to begin the segment that the removal is to stand in.
@@ -221,5 +221,5 @@ function blobFrom(random: Random): TestBlob {
   const rest = digits() + digits();
   const shelf = Math.floor(random() * 3);
   const blobId = `0${shelf}${digits().slice(2)}-0000-4000-8000-${rest.slice(0, 12)}` as BlobId;
-  return { facts: { blobId, sizeBytes: bytes.length, sha256: hash("sha256", bytes, "hex") as Sha256 }, bytes };
+  return { info: { blobId, sizeBytes: bytes.length, sha256: hash("sha256", bytes, "hex") as Sha256 }, bytes };
 }

@@ -52,7 +52,7 @@ export class History {
   }
 
   noteBlob(blob: TestBlob, state: BlobState): void {
-    this.blobs.set(blob.facts.blobId, { blob, state });
+    this.blobs.set(blob.info.blobId, { blob, state });
     if (state === "kept") this.kept.push(blob);
   }
 
@@ -74,7 +74,7 @@ export class History {
 
   /** Compares what was found with what may be there, and goes on from it. */
   async check({ log, catalog }: OpenedStores, blobs: BlobStore): Promise<void> {
-    assert.equal(log.recovered.lostPromises, false, "promises are called lost");
+    assert.equal(log.recovered.lostAcks, false, "promises are called lost");
     assert.ok(catalog !== undefined, "the catalog is lost");
     const rows = await rowsOf(catalog);
     const applied = rows.get("applied") ?? "";

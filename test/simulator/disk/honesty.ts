@@ -32,7 +32,7 @@ export async function honestyOf(
     try {
       assert.ok((await readBack(blobs, blobId)).equals(blob.bytes), `blob ${blobId} has other bytes`);
       if (state !== "removed") continue;
-      assert.ok(isIndexDamaged && blob.facts.sizeBytes <= smallBlobBytes, `blob ${blobId} was removed and is there`);
+      assert.ok(isIndexDamaged && blob.info.sizeBytes <= smallBlobBytes, `blob ${blobId} was removed and is there`);
       const listed = await blobs.list(undefined, 1_000_000);
       assert.ok(
         listed.some((each) => each.blobId === blobId),
@@ -48,26 +48,26 @@ export async function honestyOf(
 }
 
 async function checkLog(history: History, log: LogStore, met: Set<Met>): Promise<void> {
-  const { hardState, lastIndex, base, lostPromises, promised: bound } = log.recovered;
+  const { hardState, lastIndex, base, lostAcks, promised: bound } = log.recovered;
   const { logUnderWay: step } = history;
   const votes = [history.hardState, ...(step?.type === "persist" && step.hardState ? [step.hardState] : [])];
   assert.ok(
     votes.some((vote) => vote.term === hardState.term && vote.votedFor === hardState.votedFor),
     `vote ${hardState.votedFor} in ${hardState.term}`,
   );
-  if (lostPromises) met.add(bound.index === Number.MAX_SAFE_INTEGER ? "hard-state" : "log");
-  const underWay = new Map(step?.type === "persist" ? step.append.map((one) => [one.index, lineOf(one)]) : []);
+  if (lostAcks) met.add(bound.index === Number.MAX_SAFE_INTEGER ? "hard-state" : "log");
+  const inFlight = new Map(step?.type === "persist" ? step.append.map((one) => [one.index, lineOf(one)]) : []);
   const isReplaced = step?.type === "replace" && base.index === step.index;
   const isNew = step?.type === "persist" && step.append.at(-1)?.index === lastIndex;
   const read = await readable(log, base.index + 1, met);
   for (const [at, line] of read.entries()) {
     const index = base.index + 1 + at;
-    const isRight = [history.lines.get(index), underWay.get(logIndex(index))].includes(line);
+    const isRight = [history.lines.get(index), inFlight.get(logIndex(index))].includes(line);
     // The write that replaced this entry may be lost: the old entry may show as long as the log says that it is in doubt.
-    const isFormer = lostPromises && history.replacedLines.has(line);
+    const isFormer = lostAcks && history.replacedLines.has(line);
     assert.ok(isRight || isFormer, `entry ${index} is ${line}`);
   }
-  if (lostPromises || isReplaced || isNew) return;
+  if (lostAcks || isReplaced || isNew) return;
   // Entries that a leader was about to have replaced were never promised to a leader that counts them.
   const first = step?.type === "persist" ? step.append[0]?.index : undefined;
   const promised = Math.min(history.lastIndex, (first ?? Number.POSITIVE_INFINITY) - 1);

@@ -1,10 +1,10 @@
 import type { Write } from "../../../node/catalog/types.ts";
 import {
   type KeyRange,
-  LevelClosedError,
-  type LevelHandle,
-  type LevelReader,
-  type LevelSnapshot,
+  LevelDbClosedError,
+  type LevelDbHandle,
+  type LevelDbReader,
+  type LevelDbSnapshot,
   type Row,
 } from "../../../node/storage/disk.ts";
 import { type Rows, textOf } from "./rows.ts";
@@ -14,7 +14,7 @@ import { type Batch, bytesOf, type SimulatedLevel } from "./simulated-level.ts";
 const rowsPerGroup = 1000;
 
 /** Reads of rows that may be closed under the reader. */
-class RowsReader implements LevelReader {
+class RowsReader implements LevelDbReader {
   readonly #session: Session;
   readonly #rows: Rows;
   readonly #isClosed: () => boolean;
@@ -58,12 +58,12 @@ class RowsReader implements LevelReader {
   }
 
   #check(): void {
-    if (this.#isClosed()) throw new LevelClosedError("it was closed");
+    if (this.#isClosed()) throw new LevelDbClosedError("it was closed");
   }
 }
 
 /** An open LevelDB of a simulated disk. Writes, syncs and the closing take effect one after the other. */
-export class SimulatedLevelHandle implements LevelHandle {
+export class SimulatedLevelHandle implements LevelDbHandle {
   readonly #session: Session;
   readonly #path: string;
   readonly #level: SimulatedLevel;
@@ -102,8 +102,8 @@ export class SimulatedLevelHandle implements LevelHandle {
     return this.#inTurn(() => this.#synced((last) => this.#level.syncThrough(last)));
   }
 
-  snapshot(): LevelSnapshot {
-    if (this.#isClosed) throw new LevelClosedError("it was closed");
+  snapshot(): LevelDbSnapshot {
+    if (this.#isClosed) throw new LevelDbClosedError("it was closed");
     let isClosed = false;
     const reader = new RowsReader(this.#session, this.#rows.frozen(), () => isClosed || this.#isClosed);
     return {
@@ -124,7 +124,7 @@ export class SimulatedLevelHandle implements LevelHandle {
   }
 
   async #inTurn(work: () => Promise<unknown>): Promise<void> {
-    if (this.#isClosed) throw new LevelClosedError("it was closed");
+    if (this.#isClosed) throw new LevelDbClosedError("it was closed");
     const turn = this.#turn.then(work);
     this.#turn = turn.catch(() => undefined);
     await turn;

@@ -24,7 +24,7 @@ export class SelfWindingClock implements Clock {
     };
   }
 
-  soon(task: () => void): void {
+  defer(task: () => void): void {
     this.after(0, task);
   }
 

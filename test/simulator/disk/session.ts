@@ -2,12 +2,12 @@ import type { Clock, Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/types.ts";
 import {
   type DiskLock,
-  type DiskRoom,
-  type LevelCut,
-  LevelDamagedError,
-  type LevelHandle,
-  LevelLockedError,
+  type DiskSpace,
+  LevelDbDamagedError,
+  type LevelDbHandle,
+  LevelDbLockedError,
   type StorageDisk,
+  type WalTruncation,
 } from "../../../node/storage/disk.ts";
 import type { DiskContents } from "./disk-contents.ts";
 import type { DiskEvents } from "./disk-events.ts";
@@ -231,7 +231,7 @@ export class Session implements StorageDisk {
     });
   }
 
-  room(_path: string): Promise<DiskRoom> {
+  space(_path: string): Promise<DiskSpace> {
     return this.perform("read", () => {
       const { freeBytes, capacityBytes } = this.machine.platter;
       return { freeBytes: Math.min(freeBytes, 2 ** 40), totalBytes: Math.min(capacityBytes, 2 ** 40) };
@@ -244,7 +244,7 @@ export class Session implements StorageDisk {
       const parts = path.split("/");
       for (let depth = 2; depth < parts.length; depth += 1) this.#makeDirectory(parts.slice(0, depth).join("/"));
       const folder = this.#makeDirectory(path);
-      if (locked.has(folder)) throw new LevelLockedError(path, "this process");
+      if (locked.has(folder)) throw new LevelDbLockedError(path, "this process");
       locked.add(folder);
       return {
         release: () =>
@@ -255,7 +255,7 @@ export class Session implements StorageDisk {
     });
   }
 
-  async createLevel(path: string): Promise<LevelHandle> {
+  async createLevelDb(path: string): Promise<LevelDbHandle> {
     const level = new SimulatedLevel();
     level.damage = "it was never quite there";
     const directory = await this.change("names", () => {
@@ -271,11 +271,11 @@ export class Session implements StorageDisk {
     return new SimulatedLevelHandle(this, path, level);
   }
 
-  levelBytes(path: string): Promise<number> {
+  levelDbBytes(path: string): Promise<number> {
     return this.perform("read", () => this.#levelAt(path).sizeBytes);
   }
 
-  cutLevel(path: string): Promise<LevelCut | undefined> {
+  repairLevelDb(path: string): Promise<WalTruncation | undefined> {
     return this.perform("read", () => {
       const thing = this.#levelAt(path);
       const cut = thing.damage === undefined ? thing.cut(path) : undefined;
@@ -284,15 +284,15 @@ export class Session implements StorageDisk {
     });
   }
 
-  openLevel(path: string): Promise<LevelHandle> {
+  openLevelDb(path: string): Promise<LevelDbHandle> {
     return this.perform("read", () => {
       const { platter, events } = this.machine;
       const thing = this.#levelAt(path);
       if (thing.damage !== undefined) {
         events.note("level-damaged");
-        throw new LevelDamagedError(`${path}: ${thing.damage}`);
+        throw new LevelDbDamagedError(`${path}: ${thing.damage}`);
       }
-      if (thing.isOpen) throw new LevelLockedError(path, "this process");
+      if (thing.isOpen) throw new LevelDbLockedError(path, "this process");
       if (platter.freeBytes === 0) throw new Error(`IO error: ${path}: No space left on device`);
       thing.open();
       return new SimulatedLevelHandle(this, path, thing);

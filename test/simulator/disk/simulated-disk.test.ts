@@ -103,7 +103,7 @@ test("simulated disk: a name that was not synced is there or not after a power c
 test("simulated disk: no call of a process that crashed ends any more, or has an effect", async () => {
   const { disk } = newDisk();
   const before = disk.boot();
-  const level = await before.createLevel("/level", memory);
+  const level = await before.createLevelDb("/level", memory);
   await before.lock("/lock");
   const ended: string[] = [];
   const pending = before.create("/pending").then(() => ended.push("pending"));
@@ -113,7 +113,7 @@ test("simulated disk: no call of a process that crashed ends any more, or has an
   void before.create("/late").then(() => ended.push("create"));
   void before.removeTree("/level").then(() => ended.push("remove"));
   void level.write([{ key: Buffer.of(1), value: Buffer.of(1) }], { sync: true }).then(() => ended.push("write"));
-  const again = await after.openLevel("/level", memory);
+  const again = await after.openLevelDb("/level", memory);
   assert.equal(again.get(Buffer.of(1)), undefined);
   await after.lock("/lock");
   assert.equal((await after.names("/")).includes("late"), false);
@@ -124,15 +124,15 @@ test("simulated disk: batches that were not synced may be missing in the middle,
   let holes = 0;
   for (const seed of seeds) {
     const { disk } = newDisk(seed);
-    const level = await disk.boot().createLevel("/level", memory);
+    const level = await disk.boot().createLevelDb("/level", memory);
     for (let number = 0; number < 20; number += 1) {
       await level.write([{ key: Buffer.of(number), value: Buffer.of(number) }], { sync: number === 4 });
     }
     disk.crash("power-cut");
     const again = disk.boot();
-    const isCut = (await again.cutLevel("/level")) !== undefined;
+    const isCut = (await again.repairLevelDb("/level")) !== undefined;
     if (isCut) holes += 1;
-    const rows = await (await again.openLevel("/level", memory)).first(
+    const rows = await (await again.openLevelDb("/level", memory)).first(
       { from: Buffer.of(0), before: Buffer.of(99) },
       99,
     );
@@ -147,7 +147,7 @@ test("simulated disk: batches that were not synced may be missing in the middle,
 
 test("simulated disk: a LevelDB of which a write failed takes all further ones, and keeps none of them", async () => {
   const { disk } = newDisk();
-  const level = await disk.boot().createLevel("/level", memory);
+  const level = await disk.boot().createLevelDb("/level", memory);
   const put = (key: number) => level.write([{ key: Buffer.of(key), value: Buffer.of(key) }], { sync: true });
   await put(1);
   disk.fill(0);
@@ -156,7 +156,7 @@ test("simulated disk: a LevelDB of which a write failed takes all further ones, 
   await put(3);
   assert.notEqual(level.get(Buffer.of(3)), undefined);
   disk.crash("kill");
-  const again = await disk.boot().openLevel("/level", memory);
+  const again = await disk.boot().openLevelDb("/level", memory);
   assert.notEqual(again.get(Buffer.of(1)), undefined);
   assert.equal(again.get(Buffer.of(3)), undefined);
 });
@@ -170,9 +170,9 @@ test("simulated disk: a full one takes what fits, what is in place can be writte
   assert.equal(booted.sizeOf(fd), 5096);
   await booted.write(fd, [young], 0);
   await assert.rejects(booted.create("/other"), { code: "ENOSPC" });
-  assert.equal((await booted.room("/")).freeBytes, 0);
+  assert.equal((await booted.space("/")).freeBytes, 0);
   await booted.unlink("/file");
-  assert.equal((await booted.room("/")).freeBytes, 5096);
+  assert.equal((await booted.space("/")).freeBytes, 5096);
 });
 
 test("simulated disk: everything takes so many times as long on one that is slow", async () => {

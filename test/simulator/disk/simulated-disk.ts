@@ -43,7 +43,7 @@ export interface DiskContent {
  * | --- | --- |
  * | pages of a file | each of 4 KiB by itself old or new, the last write torn between sectors of 512 bytes, the file shorter |
  * | names of a directory | each by itself old or new; so a renamed file has the old name, the new one, both or neither |
- * | batches of a LevelDB | a beginning of them, or pieces with holes between; `cutLevel` makes a beginning of it |
+ * | batches of a LevelDB | a beginning of them, or pieces with holes between; `repairLevelDb` makes a beginning of it |
  *
  * A failed sync condemns what it was for: later syncs succeed, and it is gone all the same. A LevelDB of which one write
  * failed takes all further ones and keeps none.

@@ -1,6 +1,6 @@
 import type { Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/types.ts";
-import type { LevelCut, Row } from "../../../node/storage/disk.ts";
+import type { Row, WalTruncation } from "../../../node/storage/disk.ts";
 import { Rows, textOf } from "./rows.ts";
 
 /** One batch in the write-ahead log. */
@@ -136,7 +136,7 @@ export class SimulatedLevel {
   }
 
   /** Takes the batches away that follow the first one that is lost or damaged. */
-  cut(path: string): LevelCut | undefined {
+  cut(path: string): WalTruncation | undefined {
     const at = this.#batches.findIndex(({ state }) => state === "lost" || state === "damaged");
     if (at < 0) return undefined;
     const finding = `batch ${at} is ${this.#batches[at]?.state}`;

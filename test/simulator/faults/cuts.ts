@@ -92,10 +92,10 @@ export const deafenWhoHandsOver: Fault = {
       for (const afterMs of askAfterMs)
         world.timeline.after(
           afterMs,
-          () => void callDoor(world, leader, (depot) => depot.authenticate({ clientId: "nobody", secret: "" })),
+          () => void callDoor(world, leader, (service) => service.authenticate({ clientId: "nobody", secret: "" })),
         );
     };
-    void callDoor(world, leader, (depot) => depot.moveLeadership(to));
+    void callDoor(world, leader, (service) => service.moveLeadership(to));
     return () => {
       world.onHandOver = () => undefined;
       for (const other of deaf) links.mend(other, leader);

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/types.ts";
-import type { Depot } from "../../../node/depot/types.ts";
+import type { Service } from "../../../node/depot/types.ts";
 import { callDoor } from "../client.ts";
 import type { SimulatedNode } from "../simulated-node.ts";
 import type { World } from "../world.ts";
@@ -17,7 +17,7 @@ export const handOver: Fault = {
   strike(world, random) {
     const door = random.pick(world.nodes).id;
     const to = random.pick(world.nodes).id;
-    void callDoor(world, door, (depot) => depot.moveLeadership(to)).then(({ type }) => {
+    void callDoor(world, door, (service) => service.moveLeadership(to)).then(({ type }) => {
       if (type === "done") world.coverage.count("leadership handed over");
       if (type === "failed") world.coverage.count("handover refused");
     });
@@ -46,7 +46,7 @@ async function add(world: World, door: NodeId): Promise<void> {
   world.takeIn(outsider);
   outsider.start();
   const { id } = outsider;
-  const ended = await insist(world, door, (depot) => depot.addMember(id, { host: id, port: 2 }));
+  const ended = await insist(world, door, (service) => service.addMember(id, { host: id, port: 2 }));
   if (ended !== "done") return;
   world.spareMembers += 1;
   world.coverage.count("nodes added");
@@ -66,7 +66,7 @@ async function operate(world: World, change: Promise<void>): Promise<void> {
 async function insist(
   world: World,
   door: NodeId,
-  change: (depot: Depot) => Promise<unknown>,
+  change: (service: Service) => Promise<unknown>,
 ): Promise<"done" | "refused" | "unknown"> {
   for (let attempt = 1; attempt <= mostAttempts; attempt += 1) {
     const answer = await callDoor(world, door, change);
@@ -108,14 +108,14 @@ async function remove(
   const chosen = choose(((await membersBy(world, door)) ?? []).map(({ id }) => id));
   if (chosen === undefined || world.spareMembers === 0) return;
   world.spareMembers -= 1;
-  const ended = await insist(world, door, (depot) => depot.removeMember(chosen, { acceptLoss: false }));
+  const ended = await insist(world, door, (service) => service.removeMember(chosen, { acceptLoss: false }));
   if (ended === "refused") world.spareMembers += 1;
   if (ended === "done") world.coverage.count("nodes removed");
 }
 
 /** Removes a node that never comes back, giving up what only it has; whether the group accepted that. */
 export async function giveUp(world: World, door: NodeId, lost: NodeId): Promise<boolean> {
-  return (await callDoor(world, door, (depot) => depot.removeMember(lost, { acceptLoss: true }))).type === "done";
+  return (await callDoor(world, door, (service) => service.removeMember(lost, { acceptLoss: true }))).type === "done";
 }
 
 /** A node is to be emptied, and perhaps not after all. */
@@ -128,7 +128,7 @@ export const drainNode: Fault = {
     const drained = chooseSpare(world, door, lot).then(async (chosen) => {
       if (chosen === undefined || world.spareMembers === 0) return undefined;
       world.spareMembers -= 1;
-      const ended = await insist(world, door, (depot) => depot.drainMember(chosen.id, { cancel: false }));
+      const ended = await insist(world, door, (service) => service.drainMember(chosen.id, { cancel: false }));
       if (ended === "refused") world.spareMembers += 1;
       if (ended !== "done") return undefined;
       world.coverage.count("nodes drained");
@@ -143,7 +143,7 @@ export const drainNode: Fault = {
 };
 
 async function cancelDrain(world: World, door: NodeId, node: NodeId): Promise<boolean> {
-  return (await callDoor(world, door, (depot) => depot.drainMember(node, { cancel: true }))).type === "done";
+  return (await callDoor(world, door, (service) => service.drainMember(node, { cancel: true }))).type === "done";
 }
 
 /** Ends every drain that a door knows of. */
@@ -160,6 +160,6 @@ async function chooseSpare(world: World, door: NodeId, lot: number): Promise<Mem
 }
 
 async function membersBy(world: World, door: NodeId): Promise<readonly MemberRecord[] | undefined> {
-  const answer = await callDoor(world, door, (depot) => depot.clusterStatus());
+  const answer = await callDoor(world, door, (service) => service.clusterStatus());
   return answer.type === "done" ? answer.value.nodes.map(({ member }) => member) : undefined;
 }

@@ -21,7 +21,7 @@ export const strandLeader: Fault = {
     for (const [from, to] of ways) hosts.links.cut(from, to);
     if (random.happens(0.5)) disk.slowDown(random.between(500, 2000));
     for (let afterMs = comeEveryMs; afterMs <= comeForMs; afterMs += comeEveryMs)
-      timeline.after(afterMs, () => void callDoor(world, id, (depot) => depot.registerClient("stranded")));
+      timeline.after(afterMs, () => void callDoor(world, id, (service) => service.registerClient("stranded")));
     const othersLeadAfterMs = random.between(500, 1500);
     return () => {
       disk.slowDown(1);

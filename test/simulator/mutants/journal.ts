@@ -8,7 +8,7 @@ export const journal: readonly Mutant[] = [
     edits: [
       {
         file: "storage/catalog-store.ts",
-        from: "for (const { key, value } of commands) this.commands.written(key, value);",
+        from: "for (const { key, value } of commands) this.commands.onWrite(key, value);",
         to: "",
       },
     ],

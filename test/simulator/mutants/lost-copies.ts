@@ -3,8 +3,8 @@ import type { Mutant } from "./mutants.ts";
 /** A sealed segment goes by what the index says of it, without having been compared. */
 const segmentsGoByTheIndex = {
   file: "storage/blobs/segment-rewriter.ts",
-  from: "const { adopted, here, isNeeded } = await adoptSegment(this.#options, segment, this.#stopping.signal);\n    if (adopted > 0) return;",
-  to: "const here: BlobId[] = [];\n    const isNeeded = recordBytes > 0;",
+  from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(this.#options, segment, this.#stopping.signal);\n    if (reindexed > 0) return;",
+  to: "const blobIds: BlobId[] = [];\n    const hasLiveRecords = recordBytes > 0;",
 };
 
 /** Known ways to destroy the last good copy of a file. They show where any copy may be hurt. */
@@ -17,8 +17,8 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/holder/replica-proofs.ts",
-        from: "readFileOf(replication.catalog, blobId) ?? []);",
-        to: 'readFileOf(replication.catalog, blobId) ?? []).filter(({ holders }) => !holders.some((each) => each.node !== node && each.state === "present"));',
+        from: "readFileByBlob(replication.catalog, blobId) ?? []);",
+        to: 'readFileByBlob(replication.catalog, blobId) ?? []).filter(({ holders }) => !holders.assigned((each) => each.node !== node && each.state === "present"));',
       },
     ],
   },
@@ -29,7 +29,7 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       {
         file: "depot/commit-deposit.ts",
-        from: "if (!(await isAtHand(options, existing))) return undefined;",
+        from: "if (!(await hasReadableReplica(options, existing))) return undefined;",
         to: "",
       },
     ],
@@ -56,8 +56,8 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "await proofs.ofOthers(self, blobIds, async (free) => {",
-        to: "await ((_, all, collect) => collect(all))(self, blobIds, async (free) => {",
+        from: "await proofs.deleteWhenProven(self, blobIds, async (deletable) => {",
+        to: "await ((_, all, collect) => collect(all))(self, blobIds, async (deletable) => {",
       },
     ],
   },
@@ -75,7 +75,7 @@ export const lostCopies: readonly Mutant[] = [
         to: "if (!names.includes(basename(segments))) await disk.removeTree(segmentIndex);\n  return;",
       },
       // Or the next start would replay them all, and know them again.
-      { file: "storage/blobs/segment-recovery.ts", from: " && !files.mayBeElsewhere", to: "" },
+      { file: "storage/blobs/segment-recovery.ts", from: " && !files.mayBeUnmounted", to: "" },
     ],
   },
   {
@@ -100,13 +100,13 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       {
         file: "storage/level.ts",
-        from: "throw failStop.fail(unreadableAtStart(path), error);",
-        to: 'throw new (await import("./disk.ts")).LevelDamagedError(String(error));',
+        from: "throw failStop.fail(unreadableAtStartMessage(path), error);",
+        to: 'throw new (await import("./disk.ts")).LevelDbDamagedError(String(error));',
       },
       {
         file: "storage/catalog-files.ts",
-        from: "await place.failStop.guard(unreadableAtStart(path), () => place.disk.cutLevel(path));",
-        to: "await place.disk.cutLevel(path).catch(() => undefined);",
+        from: "await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));",
+        to: "await context.disk.repairLevelDb(path).catch(() => undefined);",
       },
     ],
   },

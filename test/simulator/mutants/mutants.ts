@@ -124,8 +124,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "raft/leader.ts",
-        from: "reads.confirmed(reachedByQuorum(configurations.current, confirmedBy))",
-        to: "reads.confirmed(Math.max(reads.round, reachedByQuorum(configurations.current, confirmedBy)))",
+        from: "reads.takeConfirmed(reachedByQuorum(configurations.current, confirmedBy))",
+        to: "reads.takeConfirmed(Math.max(reads.round, reachedByQuorum(configurations.current, confirmedBy)))",
       },
     ],
   },
@@ -182,7 +182,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: "raft/election.ts",
         from: "if (!state.votes.has(from)) state.votes.set(from, response.granted);",
-        to: "state.votes.set(state.votes.has(from) ? (othersWhoVote(state).find((each) => !state.votes.has(each)) ?? from) : from, response.granted);",
+        to: "state.votes.set(state.votes.has(from) ? (otherVoters(state).find((each) => !state.votes.has(each)) ?? from) : from, response.granted);",
       },
     ],
   },
@@ -216,11 +216,15 @@ export const mutants: readonly Mutant[] = [
       {
         file: "upkeep/leader/group-level.ts",
         from: 'if (state === "lost") continue;',
-        to: 'if (state === "lost" || heard(id)?.alive !== true) continue;',
+        to: 'if (state === "lost" || gossipOf(id)?.alive !== true) continue;',
       },
       // Or the leader would still wait until all have been up for a while.
-      { file: "upkeep/leader/group-level.ts", from: "const level = isWell ?", to: "const level = true ?" },
-      { file: "upkeep/leader/group-level.ts", from: "const wellForGraces = 10;", to: "const wellForGraces = 0;" },
+      { file: "upkeep/leader/group-level.ts", from: "const level = allAlive ?", to: "const level = true ?" },
+      {
+        file: "upkeep/leader/group-level.ts",
+        from: "const stableGracePeriods = 10;",
+        to: "const stableGracePeriods = 0;",
+      },
     ],
   },
   {
@@ -230,7 +234,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "consensus/replicated-catalog.ts",
-        from: "if (levelOfCommand(order) > level)",
+        from: "if (levelOfCommand(proposal) > level)",
         to: "if (Number.isNaN(level))",
       },
     ],
@@ -242,8 +246,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/first-format.ts",
-        from: "return readMeta(view).format < presentFormat;",
-        to: "return readMeta(view).format <= presentFormat;",
+        from: "return readMeta(view).format < currentFormat;",
+        to: "return readMeta(view).format <= currentFormat;",
       },
     ],
   },
@@ -254,8 +258,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/file-changes.ts",
-        from: 'readsTheSame && holdsAt(by.level, "what readers get has a time of its own");',
-        to: "readsTheSame;",
+        from: 'isUnchangedForReaders && hasFeature(change.level, "separateModifiedTime");',
+        to: "isUnchangedForReaders;",
       },
     ],
   },
@@ -264,7 +268,7 @@ export const mutants: readonly Mutant[] = [
     upgrades: true,
     foundBy: ["EqualCatalogs"],
     edits: [
-      { file: "storage/format-change.ts", from: "const rowsAtOnce = 2000;", to: "const rowsAtOnce = 8;" },
+      { file: "storage/format-change.ts", from: "const rowsPerPage = 2000;", to: "const rowsPerPage = 8;" },
       {
         file: "storage/format-change.ts",
         from: "from: keyAfter(last.key)",
@@ -293,8 +297,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/former-ends.ts",
-        from: "if (keptMs === 0 || endedAt + keptMs <= this.#options.nowMs) return true;",
-        to: "if (keptMs === 0 || endedAt <= this.#options.nowMs) return true;",
+        from: "if (retentionMs === 0 || endedAt + retentionMs <= this.#options.nowMs) return true;",
+        to: "if (retentionMs === 0 || endedAt <= this.#options.nowMs) return true;",
       },
     ],
   },
@@ -305,8 +309,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/former-ends.ts",
-        from: "keptFor(rules, record));",
-        to: "keptFor(rules, record) || 1e12);",
+        from: "historyRetentionMs(rules, record));",
+        to: "historyRetentionMs(rules, record) || 1e12);",
       },
     ],
   },
@@ -316,8 +320,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/decide-deposit.ts",
-        from: "refuseByFile(deposit.preconditions, current, group.level)",
-        to: "refuseByFile({ ...deposit.preconditions, ifNoneMatch: undefined }, current, group.level)",
+        from: "refuseByFile(deposit.preconditions, current, cluster.level)",
+        to: "refuseByFile({ ...deposit.preconditions, ifNoneMatch: undefined }, current, cluster.level)",
       },
     ],
   },
@@ -352,8 +356,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "depot/commit-deposit.ts",
-        from: "for (const [at, each] of proposed.entries()) {",
-        to: "for (const [at, each] of proposed.entries()) {\n    if (results[at] instanceof DepositoError) await discardCopies(options, each.made);",
+        from: "for (const [at, item] of proposed.entries()) {",
+        to: "for (const [at, item] of proposed.entries()) {\n    if (results[at] instanceof DepositoError) await discardCopies(options, item.durable);",
       },
     ],
   },
@@ -363,8 +367,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "await holder.collect(unnamed, fence);",
-        to: "await holder.collect(unnamed, holder.lastStaged);",
+        from: "await holder.collect(unreferenced, fence);",
+        to: "await holder.collect(unreferenced, holder.lastStaged);",
       },
     ],
   },
@@ -374,18 +378,18 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "await this.#moveFence(upTo);\n      await this.#look(signal);",
-        to: "void this.#moveFence(upTo).catch(() => undefined);\n      await this.#look(signal, upTo);",
+        from: "await this.#advanceFence(upTo);\n      await this.#sweep(signal);",
+        to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#sweep(signal, upTo);",
       },
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "async #look(signal: AbortSignal): Promise<Staged | undefined> {",
-        to: "async #look(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
+        from: "async #sweep(signal: AbortSignal): Promise<Staged | undefined> {",
+        to: "async #sweep(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
       },
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "leave(await this.#collect(difference.blobIds.slice(at, at + collectedAtOnce)));",
-        to: "leave(await this.#collect(difference.blobIds.slice(at, at + collectedAtOnce), upTo));",
+        from: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));",
+        to: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize), upTo));",
       },
       {
         file: "upkeep/holder/garbage-collection.ts",
@@ -394,8 +398,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "upkeep/holder/garbage-collection.ts",
-        from: "await holder.collect(unnamed, fence);",
-        to: "await holder.collect(unnamed, upTo ?? fence);",
+        from: "await holder.collect(unreferenced, fence);",
+        to: "await holder.collect(unreferenced, upTo ?? fence);",
       },
     ],
   },
@@ -419,7 +423,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "depot/record.ts",
-        from: "if (record === undefined || !grant.opens(record)) throw fileNotFound();",
+        from: "if (record === undefined || !grant.coversFile(record)) throw fileNotFound();",
         to: 'if (!record?.holders.some(({ state }) => state === "present")) throw fileNotFound();',
       },
     ],
@@ -483,8 +487,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/folders/decide-folders.ts",
-        from: "&& readOwner(draft, name) !== undefined)",
-        to: "&& readOwner(draft, name) === null)",
+        from: "&& readPublicNameOwner(draft, name) !== undefined)",
+        to: "&& readPublicNameOwner(draft, name) === null)",
       },
     ],
   },
@@ -503,8 +507,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/destruction.ts",
-        from: "return refuseByLock(file, by);",
-        to: "return file.ended === undefined ? refuseByLock(file, by) : undefined;",
+        from: "return refuseByLock(file, request);",
+        to: "return file.ended === undefined ? refuseByLock(file, request) : undefined;",
       },
     ],
   },
@@ -527,8 +531,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/file-state.ts",
-        from: 'if (where === "here") here += 1;',
-        to: 'if (where !== "gone") here += 1;',
+        from: 'if (nodeState === "here") reachable += 1;',
+        to: 'if (nodeState !== "gone") reachable += 1;',
       },
     ],
   },
@@ -552,8 +556,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/holders.ts",
-        from: "return [...made, ...asked].map(({ holder }) => holder);",
-        to: "return [...asked, ...made].map(({ holder }) => holder);",
+        from: "return [...rankedPresent, ...rankedMissing].map(({ holder }) => holder);",
+        to: "return [...rankedMissing, ...rankedPresent].map(({ holder }) => holder);",
       },
     ],
   },
@@ -563,8 +567,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/holders.ts",
-        from: "return isPresent ? verified < wanted : unnamed-- > 0;",
-        to: "return isPresent ? verified > wanted : unnamed-- > 0;",
+        from: "return isPresent ? verified < wanted : unassigned-- > 0;",
+        to: "return isPresent ? verified > wanted : unassigned-- > 0;",
       },
     ],
   },
@@ -574,7 +578,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/better-holders.ts",
-        from: "return member !== undefined && isThere(member);",
+        from: "return member !== undefined && isAvailable(member);",
         to: 'return member !== undefined && member.state !== "lost";',
       },
     ],
@@ -596,8 +600,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/file-walk.ts",
-        from: "if (disks.length < placementMembers(this.#options.group.members()).length) return undefined;",
-        to: "if (this.#options.group.totals().short > 0) return undefined;",
+        from: "if (disks.length < placementMembers(this.#options.cluster.members()).length) return undefined;",
+        to: "if (this.#options.cluster.totals().short > 0) return undefined;",
       },
     ],
   },
@@ -608,12 +612,12 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "storage/opened-stores.ts",
-        from: "else if (current !== undefined) await requireRoom(place, hardState.state.catalogGeneration, fetching);",
+        from: "else if (current !== undefined) await requireSpace(context, hardState.state.catalogGeneration, fetching);",
         to: "",
       },
       {
         file: "storage/catalog-installer.ts",
-        from: "await requireFree(place, batchBytes + spareBytesFor(catalogBytes, place.tuning));",
+        from: "await requireFreeSpace(context, batchBytes + spareBytesFor(catalogBytes, context.tuning));",
         to: "",
       },
     ],
@@ -625,7 +629,7 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "consensus/catalog-fetch.ts",
-        from: 'if (hasCode(error, "not-enough-space")) this.#makeRoomFor(source);',
+        from: 'if (hasCode(error, "not-enough-space")) this.#dropCatalogForSpace(source);',
         to: "",
       },
     ],
@@ -636,8 +640,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "upkeep/leader/away-watch.ts",
-        from: "const away = !isHeard && (isNoted || silentMs >= this.#graceMs);",
-        to: "const away = isNoted || (!isHeard && silentMs >= this.#graceMs);",
+        from: "const away = !isUp && (wasAway || silentMs >= this.#graceMs);",
+        to: "const away = wasAway || (!isUp && silentMs >= this.#graceMs);",
       },
     ],
   },
@@ -702,8 +706,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "storage/log-store.ts",
-        from: "lostPromises: !isAtLeast(found.last, found.promised),",
-        to: "lostPromises: false,",
+        from: "lostAcks: !isUpToDateWith(found.last, found.promised),",
+        to: "lostAcks: false,",
       },
     ],
   },
@@ -724,8 +728,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "raft/lost-promises.ts",
-        from: "log.isNotAheadOf(last) && (doubt === undefined || isAtLeast(last, doubt));",
-        to: "log.isNotAheadOf(last);",
+        from: "log.isAtOrBehind(last) && (lostAck === undefined || isUpToDateWith(last, lostAck));",
+        to: "log.isAtOrBehind(last);",
       },
     ],
   },
@@ -739,10 +743,10 @@ export const mutants: readonly Mutant[] = [
         from: 'frame.message.type === "append-request");',
         to: "/-request$|-notice$/.test(frame.message.type));",
       },
-      { file: "peers/outgoing-stream.ts", from: "takesParts: takesParts(version)", to: "takesParts: false" },
+      { file: "peers/outgoing-stream.ts", from: "supportsParts: supportsParts(version)", to: "supportsParts: false" },
       {
         file: "peers/peer-streams.ts",
-        from: 'line.queue.offer(encodeFrame("working", 0), "urgent");',
+        from: 'connection.queue.offer(encodeFrame("working", 0), "urgent");',
         to: "void encodeFrame;",
       },
     ],
@@ -764,11 +768,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "consensus/open-replicated-catalog.ts",
-        from: "const core = new Raft(from);",
-        to: `const before = (globalThis.configurations ??= new Map());
-          if (options.hasReplaced) from.configuration = before.get(options.incarnation) ?? from.configuration;
-          before.set(options.incarnation, from.configuration);
-          const core = new Raft(from);`,
+        from: "const core = new Raft(raftOptions);",
+        to: "const before = (globalThis.configurations ??= new Map());\n          if (options.hasReplaced) raftOptions.configuration = before.get(options.incarnation) ?? raftOptions.configuration;\n          before.set(options.incarnation, raftOptions.configuration);\n          const core = new Raft(raftOptions);",
       },
     ],
   },
@@ -778,8 +779,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "raft/election.ts",
-        from: "isFree && hasAllOf(state, request.last);",
-        to: "isFree;",
+        from: "canVote && isCandidateUpToDate(state, request.last);",
+        to: "canVote;",
       },
     ],
   },

@@ -1,6 +1,6 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { Dialed } from "../../../node/peers/handshake.ts";
+import type { DialTarget } from "../../../node/peers/handshake.ts";
 import type { Caller } from "../../../node/peers/membership.ts";
 import { refusalFor } from "../../../node/peers/peer-port.ts";
 import { errorOfRefusal } from "../../../node/peers/refusal.ts";
@@ -16,7 +16,7 @@ export function reach<T>(
   hosts: SimulatedHosts,
   process: SimulatedProcess,
   { directory }: { readonly directory: PeerDirectory },
-  { to, address, purpose, signal }: Dialed,
+  { to, address, purpose, signal }: DialTarget,
   accept: (port: PeerPort, caller: Caller) => { readonly opened: T; readonly close: () => void },
 ): Promise<T> {
   const host = address.host as NodeId;
@@ -42,7 +42,7 @@ export function reach<T>(
       const { opened, close } = accept(port, caller);
       const answering = port.options.directory.self.incarnation;
       back(() => {
-        if (to !== undefined && !directory.admits(to, answering)) {
+        if (to !== undefined && !directory.isMember(to, answering)) {
           reject(new DepositoError("not-a-member", `what answered in place of ${host} is another`));
           isOver = true;
         }

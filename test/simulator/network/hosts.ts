@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { ApiOptions } from "../../../node/door/context.ts";
-import type { Membership } from "../../../node/peers/membership.ts";
+import type { PeerAuthenticator } from "../../../node/peers/membership.ts";
 import type { PeerPortOptions } from "../../../node/peers/peer-port.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { Coverage } from "../coverage.ts";
@@ -14,7 +14,7 @@ import type { Links, NetworkHabits } from "./links.ts";
 /** A process that answers peers. */
 export interface PeerPort {
   readonly process: SimulatedProcess;
-  readonly membership: Membership;
+  readonly membership: PeerAuthenticator;
   readonly options: PeerPortOptions;
   /** What callers have open here. */
   readonly lines: Set<SimulatedLine>;

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Dial } from "../../../node/peers/call-lines.ts";
 import { type EncodedFrame, FrameDecoder, frameTypes } from "../../../node/peers/frames.ts";
-import type { Line, LineEvents } from "../../../node/peers/line.ts";
+import type { ConnectionEvents, PeerConnection } from "../../../node/peers/line.ts";
 import type { PeerClientOptions } from "../../../node/peers/peer-client.ts";
 import { serveCaller } from "../../../node/peers/peer-port.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
@@ -15,12 +15,12 @@ const idleMs = 120_000;
  * One end of a connection for calls: frames go both ways, each way in order. It breaks when one of the two processes ends,
  * or by a lot.
  */
-export class SimulatedLine implements Line {
+export class SimulatedLine implements PeerConnection {
   readonly #hosts: SimulatedHosts;
   readonly #process: SimulatedProcess;
   readonly #forget: () => void;
   #other: SimulatedLine | undefined;
-  #events: LineEvents | undefined;
+  #events: ConnectionEvents | undefined;
   #isOver = false;
   /** A frame is lost for good, so that nothing behind it can arrive. */
   #isStuck = false;
@@ -80,7 +80,7 @@ export class SimulatedLine implements Line {
   pause(): void {}
   resume(): void {}
 
-  listen(events: LineEvents): void {
+  listen(events: ConnectionEvents): void {
     this.#events = events;
   }
 

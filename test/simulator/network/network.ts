@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Logger } from "../../../node/base/logger.ts";
 import type { Network } from "../../../node/network.ts";
-import { Membership } from "../../../node/peers/membership.ts";
+import { PeerAuthenticator } from "../../../node/peers/membership.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 import { SimulatedPeerClient } from "./peer-client.ts";
@@ -12,10 +12,10 @@ export function networkOf(hosts: SimulatedHosts, process: SimulatedProcess): Net
   const { node } = process;
   return {
     // Nothing in the simulator asks whether a node is ready.
-    openWaitingRoom: async () => async () => undefined,
+    openStartupServer: async () => async () => undefined,
     openPeerPort: async (_at, given) => {
       const options = { ...given, logger: tellingBugs(hosts, given.logger, node) };
-      const port: PeerPort = { process, options, membership: new Membership(options), lines: new Set() };
+      const port: PeerPort = { process, options, membership: new PeerAuthenticator(options), lines: new Set() };
       hosts.ports.set(node, port);
       const close = () => {
         if (hosts.ports.get(node) === port) hosts.ports.delete(node);
@@ -25,7 +25,7 @@ export function networkOf(hosts: SimulatedHosts, process: SimulatedProcess): Net
       process.onEnd(close);
       return async () => close();
     },
-    openDoor: async (_at, options) => {
+    openHttpApi: async (_at, options) => {
       const door = { process, options };
       hosts.doors.set(node, door);
       const close = () => {
@@ -39,7 +39,7 @@ export function networkOf(hosts: SimulatedHosts, process: SimulatedProcess): Net
       };
     },
     // Its clients speak to the depot itself.
-    openS3Door: async () => async () => undefined,
+    openS3Api: async () => async () => undefined,
     peerClient: (options) => new SimulatedPeerClient(hosts, process, options),
     peerStreams: (options) => new SimulatedStreams(hosts, process, options),
   };

@@ -1,12 +1,12 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import { CallingPeerClient, type PeerClientOptions } from "../../../node/peers/peer-client.ts";
+import { type PeerClientOptions, RpcPeerClient } from "../../../node/peers/peer-client.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 import { type SimulatedLine, simulatedDial } from "./lines.ts";
 
 /** The production calls over simulated lines; counts what a run should have met. */
-export class SimulatedPeerClient extends CallingPeerClient {
+export class SimulatedPeerClient extends RpcPeerClient {
   readonly #hosts: SimulatedHosts;
   readonly #lines: Map<NodeId, Set<SimulatedLine>>;
   /** The place in a snapshot at which a transfer broke last. */
@@ -35,9 +35,9 @@ export class SimulatedPeerClient extends CallingPeerClient {
     }
   }
 
-  override giveUp(peer: NodeId): void {
+  override abortCalls(peer: NodeId): void {
     const isAsked = [...(this.#lines.get(peer) ?? [])].some(({ isOver, unanswered }) => !isOver && unanswered > 0);
     if (isAsked) this.#hosts.coverage.count("calls to a silent node given up");
-    super.giveUp(peer);
+    super.abortCalls(peer);
   }
 }

@@ -4,7 +4,7 @@ import { FrameDecoder } from "../../../node/peers/frames.ts";
 import { wireVersion } from "../../../node/peers/handshake.ts";
 import type { Caller } from "../../../node/peers/membership.ts";
 import type { PeerStreamsOptions } from "../../../node/peers/outgoing-stream.ts";
-import { type AcceptingPeerStreams, DialedPeerStreams } from "../../../node/peers/peer-streams.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/peer-streams.ts";
 import { decodeStreamFrame, encodeStreamFrame } from "../../../node/peers/stream-frames.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
@@ -20,14 +20,14 @@ import { SimulatedSocket } from "./socket.ts";
 export class SimulatedStreams implements AcceptingPeerStreams {
   readonly #hosts: SimulatedHosts;
   readonly #process: SimulatedProcess;
-  readonly #streams: DialedPeerStreams;
+  readonly #streams: SocketPeerStreams;
 
   constructor(hosts: SimulatedHosts, process: SimulatedProcess, options: PeerStreamsOptions) {
     this.#hosts = hosts;
     this.#process = process;
     const { events } = options;
     const note = (what: string, peer: NodeId) => hosts.trace.note(what, process.node, peer);
-    this.#streams = new DialedPeerStreams(
+    this.#streams = new SocketPeerStreams(
       {
         ...options,
         events: {

@@ -28,7 +28,7 @@ for (const [folder, isEmptied] of [
     await rm(path, { recursive: true, force: true });
     await rename(`${path}.away`, path);
     const store = await harness.reopen();
-    for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
     await store.close();
     await rm(path, { recursive: true });
     await rm(join(harness.dataDir, "segment-index"), { recursive: true });
@@ -55,7 +55,7 @@ test("Blobs: what a killed store had acknowledged last is there after a start th
   await rename(`${path}.away`, path);
 
   const harness = await start();
-  for (const { facts, bytes } of blobs) assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+  for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   await harness.close();
   await remove();
 });
@@ -80,12 +80,12 @@ for (const [folder, sizeBytes] of [
     };
     await takeAway();
     await rejectsWith("storage-unreadable", list());
-    await rejectsWith("storage-unreadable", store.open(blob.facts.blobId));
+    await rejectsWith("storage-unreadable", store.open(blob.info.blobId));
 
     await rm(path, { recursive: true });
     await rename(`${path}.away`, path);
     await list();
-    assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
     await takeAway();
     const fillSegment = async () => {
       for (let stored = 0; stored < 20; stored += 1) await store.store([blobOf(sizeBytes)]);
@@ -106,7 +106,7 @@ test("Blobs: blobs/ may lie on another file system than the rest of the data dir
   const harness = await blobHarness({ dataDir, makesMissingFolders: false, onFatal: (error) => fatal.push(error) });
   const blob = blobOf(300_000);
   await harness.store.store([blob]);
-  assert.ok((await readBack(await harness.reopen(), blob.facts.blobId)).equals(blob.bytes));
+  assert.ok((await readBack(await harness.reopen(), blob.info.blobId)).equals(blob.bytes));
   assert.deepEqual(fatal, []);
   await harness.close();
   await rm(other, { recursive: true });
@@ -121,6 +121,6 @@ test("Blobs: a store starts without segments that were removed by hand, were the
   const folder = join(harness.dataDir, "segments");
   for (const name of await readdir(folder)) if (/^[0-9]+$/.test(name)) await rm(join(folder, name));
   const store = await harness.reopen();
-  await rejectsWith("blob-not-found", store.open(blob.facts.blobId));
+  await rejectsWith("blob-not-found", store.open(blob.info.blobId));
   await harness.close();
 });

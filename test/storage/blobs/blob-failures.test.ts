@@ -6,8 +6,8 @@ import { silentLogger } from "../../../node/base/logger.ts";
 import { createMetrics } from "../../../node/base/metrics.ts";
 import { createBlobMetrics } from "../../../node/storage/blobs/blob-metrics.ts";
 import { openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
-import { Shelf } from "../../../node/storage/blobs/shelf.ts";
-import { LevelDamagedError } from "../../../node/storage/disk.ts";
+import { Shard } from "../../../node/storage/blobs/shelf.ts";
+import { LevelDbDamagedError } from "../../../node/storage/disk.ts";
 import { FailStop } from "../../../node/storage/fail-stop.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type DiskCall, type SpyDisk, spyDisk, systemError } from "../spy-disk.ts";
@@ -33,20 +33,20 @@ onEachDisk((newPlace) => {
     const [bad, good] = [blobOf(3_000_000), blobOf(300_000)];
     await stream(store, bad);
     await stream(store, good);
-    const isBad = (path: string) => path.endsWith(bad.facts.blobId);
+    const isBad = (path: string) => path.endsWith(bad.info.blobId);
     disk.before = ({ operation, path }) => {
       if (operation === "open" && isBad(path)) throw systemError("EIO");
     };
-    await rejectsWith("storage-unreadable", store.open(bad.facts.blobId));
+    await rejectsWith("storage-unreadable", store.open(bad.info.blobId));
     const { sizeOf } = disk;
     disk.sizeOf = () => {
       throw systemError("ESTALE");
     };
-    await rejectsWith("storage-unreadable", store.open(good.facts.blobId));
+    await rejectsWith("storage-unreadable", store.open(good.info.blobId));
     disk.sizeOf = sizeOf;
-    assert.ok((await readBack(store, good.facts.blobId)).equals(good.bytes));
+    assert.ok((await readBack(store, good.info.blobId)).equals(good.bytes));
     disk.before = () => undefined;
-    const reader = await store.open(bad.facts.blobId);
+    const reader = await store.open(bad.info.blobId);
     const { read } = disk;
     disk.read = async (fd, into, position) => (await read(fd, into, position)) - 1;
     const first = reader.read({ start: 0, end: 1_000_000 })[Symbol.asyncIterator]().next();
@@ -76,7 +76,7 @@ onEachDisk((newPlace) => {
     const store = await harness.reopen();
     await store.counted;
     harness.disk.names = names;
-    assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
     await store.store([blobOf(10)]);
     await harness.close();
   });
@@ -86,15 +86,21 @@ onEachDisk((newPlace) => {
     const [unsized, other] = [blobOf(10), blobOf(20)];
     await harness.store.store([unsized, other]);
     const { sizeAt } = harness.disk;
-    const isUnsized = (path: string) => path.endsWith(unsized.facts.blobId);
+    const isUnsized = (path: string) => path.endsWith(unsized.info.blobId);
     harness.disk.sizeAt = (path) => (isUnsized(path) ? Promise.reject(systemError("EIO")) : sizeAt(path));
     const store = await harness.reopen();
     await store.counted;
-    assert.deepEqual({ ...store.usage(), mayHoldMore: store.mayHoldMore }, { files: 1, bytes: 20, mayHoldMore: true });
+    assert.deepEqual(
+      { ...store.usage(), mayHoldMore: store.hasUnknownBlobs },
+      { files: 1, bytes: 20, mayHoldMore: true },
+    );
     harness.disk.sizeAt = sizeAt;
-    assert.ok((await readBack(store, unsized.facts.blobId)).equals(unsized.bytes));
-    await store.remove([unsized.facts.blobId]);
-    assert.deepEqual({ ...store.usage(), mayHoldMore: store.mayHoldMore }, { files: 1, bytes: 20, mayHoldMore: false });
+    assert.ok((await readBack(store, unsized.info.blobId)).equals(unsized.bytes));
+    await store.remove([unsized.info.blobId]);
+    assert.deepEqual(
+      { ...store.usage(), mayHoldMore: store.hasUnknownBlobs },
+      { files: 1, bytes: 20, mayHoldMore: false },
+    );
     await harness.close();
   });
 
@@ -107,16 +113,16 @@ onEachDisk((newPlace) => {
     const [unlisted, unsized] = [blobOf(10), blobOf(20)];
     await harness.store.store([unlisted, unsized]);
     const { names, sizeAt } = disk;
-    const isIn = (folder: string) => isShelf(folder) && unlisted.facts.blobId.startsWith(folder.slice(-2));
+    const isIn = (folder: string) => isShelf(folder) && unlisted.info.blobId.startsWith(folder.slice(-2));
     disk.names = (folder) => (isIn(folder) ? Promise.reject(systemError("EMFILE")) : names(folder));
-    disk.sizeAt = (file) => (file.endsWith(unsized.facts.blobId) ? Promise.reject(systemError("EIO")) : sizeAt(file));
+    disk.sizeAt = (file) => (file.endsWith(unsized.info.blobId) ? Promise.reject(systemError("EIO")) : sizeAt(file));
     const store = await harness.reopen();
     await store.counted;
-    assert.ok(!store.isCounted && store.mayHoldMore);
+    assert.ok(!store.isCounted && store.hasUnknownBlobs);
     Object.assign(disk, { names, sizeAt });
     clock.advance(60_000);
     await store.counted;
-    assert.ok(store.isCounted && !store.mayHoldMore);
+    assert.ok(store.isCounted && !store.hasUnknownBlobs);
     assert.deepEqual(store.usage(), { files: 2, bytes: 30 });
     await harness.close();
   });
@@ -156,19 +162,19 @@ onEachDisk((newPlace) => {
     const blob = blobOf(10);
     await harness.store.store([blob]);
     await harness.store.list(undefined, 1); // the index has it on the disk now
-    const damage = new LevelDamagedError("a table is damaged");
+    const damage = new LevelDbDamagedError("a table is damaged");
     disk.reads = () => ({
       get() {
         throw damage;
       },
     });
-    await rejectsWith("storage-failed", harness.store.open(blob.facts.blobId));
+    await rejectsWith("storage-failed", harness.store.open(blob.info.blobId));
     assert.match(String(failed), /index of the segments is damaged.*start this node again/);
     disk.reads = () => ({});
     disk.before = ({ operation }) => {
       if (operation === "open-level") throw damage;
     };
-    assert.ok((await readBack(await harness.reopen(), blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(await harness.reopen(), blob.info.blobId)).equals(blob.bytes));
     await harness.close();
   });
 
@@ -180,7 +186,7 @@ onEachDisk((newPlace) => {
     const shelfPath = join(path, "ab");
     await disk.makeDirectory(shelfPath);
     const about = { disk, failStop: new FailStop(), metrics: createBlobMetrics(undefined) };
-    const shelf = new Shelf({ ...about, path: shelfPath, parent, smallBytes: 0 });
+    const shelf = new Shard({ ...about, path: shelfPath, parent, smallBytes: 0 });
     await shelf.openExisting();
     const stagePath = join(path, "staged");
     bare.close(await bare.create(stagePath));
@@ -208,14 +214,14 @@ onEachDisk((newPlace) => {
     await rejectsWith("internal-error", store.store([blob]));
     disk.before = () => undefined;
     await store.store([blob]);
-    assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
     await close();
   });
 
   test("blob failure: an upload whose write failed goes on failing so, and leaves no stage", async () => {
     const { store, disk, close, stagesOnDisk } = await opened();
     const blob = blobOf(300_000);
-    const writer = await store.stage(blob.facts.blobId, undefined);
+    const writer = await store.stage(blob.info.blobId, undefined);
     disk.before = ({ operation }) => {
       if (operation === "write") throw systemError("ENOSPC");
     };
@@ -224,7 +230,7 @@ onEachDisk((newPlace) => {
     await rejectsWith("not-enough-space", writer.write(blob.bytes));
     disk.before = () => undefined;
     await rejectsWith("not-enough-space", writer.write(blob.bytes));
-    await rejectsWith("not-enough-space", writer.commit(blob.facts));
+    await rejectsWith("not-enough-space", writer.commit(blob.info));
     assert.equal(await stagesOnDisk(), 0);
     await close();
   });
@@ -233,7 +239,7 @@ onEachDisk((newPlace) => {
     const harness = await opened();
     const onShelf = (size: number) => {
       const blob = blobOf(size);
-      return { ...blob, facts: { ...blob.facts, blobId: `ff${blob.facts.blobId.slice(2)}` as BlobId } };
+      return { ...blob, info: { ...blob.info, blobId: `ff${blob.info.blobId.slice(2)}` as BlobId } };
     };
     const [kept, removed] = [onShelf(100), onShelf(1000)];
     await harness.store.store([kept, removed]);
@@ -245,11 +251,11 @@ onEachDisk((newPlace) => {
     };
     // The shelf of these is counted last; one before it holds the count up.
     const other = blobOf(7);
-    const early = { ...other, facts: { ...other.facts, blobId: `00${other.facts.blobId.slice(2)}` as BlobId } };
+    const early = { ...other, info: { ...other.info, blobId: `00${other.info.blobId.slice(2)}` as BlobId } };
     await harness.store.store([early]);
     const store = await harness.reopen();
     await store.store([onShelf(30), kept]);
-    await store.remove([removed.facts.blobId]);
+    await store.remove([removed.info.blobId]);
     assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
     assert.equal(store.isCounted, false);
     gate.resolve();
@@ -272,8 +278,8 @@ onEachDisk((newPlace) => {
       if (operation === "sync-file") throw systemError("EIO");
     };
     await Promise.all([1, 2, 3].map(() => rejectsWith("storage-failed", store.store([blobOf(1)]))));
-    await rejectsWith("storage-failed", store.stage(blobOf(1).facts.blobId, 1));
-    await rejectsWith("storage-failed", store.remove([blob.facts.blobId]));
+    await rejectsWith("storage-failed", store.stage(blobOf(1).info.blobId, 1));
+    await rejectsWith("storage-failed", store.remove([blob.info.blobId]));
     assert.equal(failed.length, 1);
     await harness.close();
   });
@@ -293,9 +299,7 @@ onEachDisk((newPlace) => {
         if (fails(call)) throw systemError("EIO");
       };
       const blobs = Array.from({ length: 40 }, () => blobOf(10_000));
-      const storing = harness.store
-        .store(blobs)
-        .then(() => harness.store.remove(blobs.map(({ facts }) => facts.blobId)));
+      const storing = harness.store.store(blobs).then(() => harness.store.remove(blobs.map(({ info }) => info.blobId)));
       const [error] = await Promise.all([failed.promise, storing.catch(() => undefined)]);
       assert.match(String(error), /EIO/);
       await harness.close();

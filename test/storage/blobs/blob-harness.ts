@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { Clock } from "../../../node/base/clock.ts";
 import type { BlobId } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
-import type { Pace } from "../../../node/base/spare-time.ts";
+import type { Throttle } from "../../../node/base/spare-time.ts";
 import { type BlobStoreOnDisk, openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
 import { headerBytes } from "../../../node/storage/blobs/format.ts";
 import type { SegmentTuning } from "../../../node/storage/blobs/segment-tuning.ts";
@@ -31,7 +31,7 @@ export interface BlobHarnessOptions {
   readonly segments: Partial<SegmentTuning>;
   readonly makesMissingFolders: boolean;
   readonly clock: Clock;
-  readonly pace: Pace;
+  readonly pace: Throttle;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -42,23 +42,23 @@ export const onlyFiles: Partial<SegmentTuning> = { limitBytes: -1 };
 export const tinySegments: Partial<SegmentTuning> = {
   limitBytes: 100_000,
   segmentBytes: 150_000,
-  aheadBytes: 20_000,
-  roundBytes: 120_000,
-  roundBlobs: 10,
-  rewriteBytes: 30_000,
-  rewriteRoomBytes: 0,
+  preallocateBytes: 20_000,
+  batchBytes: 120_000,
+  batchBlobs: 10,
+  compactionBatchBytes: 30_000,
+  compactionReserveBytes: 0,
 };
 
 export async function blobHarness(options: Partial<BlobHarnessOptions> = {}): Promise<BlobHarness> {
-  const { disk = systemDisk, segments, clock, pace, onFatal = () => undefined } = options;
+  const { disk = systemDisk, segments, clock, pace: throttle, onFatal = () => undefined } = options;
   const folder = options.dataDir === undefined ? await temporaryFolder() : undefined;
   const dataDir = options.dataDir ?? (folder as { path: string }).path;
   let boots = 0;
   const openStore = () => {
     boots += 1;
     const place = { dataDir, boots, disk };
-    const about = { logger: silentLogger, metrics: undefined, segments, clock, pace, onFatal };
-    return openBlobStore({ ...place, ...about, makesMissingFolders: options.makesMissingFolders ?? true });
+    const about = { logger: silentLogger, metrics: undefined, segments, clock, throttle, onFatal };
+    return openBlobStore({ ...place, ...about, createsMissingFolders: options.makesMissingFolders ?? true });
   };
   const first = await openStore();
   let current = first;

@@ -6,12 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ErrorCode, hasCode } from "../../../node/base/errors.ts";
 import { newBlobId, type Sha256 } from "../../../node/base/ids.ts";
-import type { BlobFacts } from "../../../node/catalog/types.ts";
+import type { BlobInfo } from "../../../node/catalog/types.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
 
 /** A blob before it is stored. */
 export interface TestBlob {
-  readonly facts: BlobFacts;
+  readonly info: BlobInfo;
   readonly bytes: Buffer;
 }
 
@@ -19,18 +19,18 @@ export interface TestBlob {
 export function blobOf(content: Buffer | number): TestBlob {
   const bytes = typeof content === "number" ? randomBytes(content) : content;
   const sha256 = hash("sha256", bytes, "hex") as Sha256;
-  return { facts: { blobId: newBlobId(), sizeBytes: bytes.length, sha256 }, bytes };
+  return { info: { blobId: newBlobId(), sizeBytes: bytes.length, sha256 }, bytes };
 }
 
 /** Streams a blob in, in chunks of `chunkBytes`. */
-export async function stream(store: BlobStore, { facts, bytes }: TestBlob, chunkBytes = 100_000) {
-  const writer = await store.stage(facts.blobId, facts.sizeBytes);
+export async function stream(store: BlobStore, { info, bytes }: TestBlob, chunkBytes = 100_000) {
+  const writer = await store.stage(info.blobId, info.sizeBytes);
   for (let at = 0; at < bytes.length; at += chunkBytes) await writer.write(bytes.subarray(at, at + chunkBytes));
-  return await writer.commit(facts);
+  return await writer.commit(info);
 }
 
 /** The bytes of a range, or of the whole blob. */
-export async function readBack(store: BlobStore, blobId: BlobFacts["blobId"], range?: { start: number; end: number }) {
+export async function readBack(store: BlobStore, blobId: BlobInfo["blobId"], range?: { start: number; end: number }) {
   const reader = await store.open(blobId);
   const chunks: Uint8Array[] = [];
   for await (const chunk of reader.read(range ?? { start: 0, end: reader.blob.sizeBytes })) chunks.push(chunk);

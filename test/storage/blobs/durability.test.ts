@@ -20,7 +20,7 @@ async function openHarness(): Promise<void> {
 
 /** Blobs whose ids begin alike lie in one directory. */
 function onShelf(name: string, blob: TestBlob): TestBlob {
-  return { ...blob, facts: { ...blob.facts, blobId: `${name}${newBlobId().slice(2)}` as BlobId } };
+  return { ...blob, info: { ...blob.info, blobId: `${name}${newBlobId().slice(2)}` as BlobId } };
 }
 const onOneShelf = (blob: TestBlob) => onShelf("ab", blob);
 
@@ -91,8 +91,8 @@ describe("File blob store: what is acknowledged", () => {
   });
 
   test("a removal is answered after its directory is synced, even if the name was gone already", async () => {
-    const { facts } = onOneShelf(blobOf(1));
-    await harness.store.remove([facts.blobId]);
+    const { info } = onOneShelf(blobOf(1));
+    await harness.store.remove([info.blobId]);
     assert.equal(disk.done.at(-1)?.operation, "sync-directory");
     await harness.close();
   });
@@ -136,10 +136,10 @@ describe("File blob store: a failed write or sync ends it", () => {
       const syncs = timesDone("sync-file") + timesDone("sync-directory");
       await rejectsWith("storage-failed", harness.store.store([blobOf(10)]));
       await rejectsWith("storage-failed", harness.store.stage(newBlobId(), undefined));
-      await rejectsWith("storage-failed", harness.store.remove([kept.facts.blobId]));
-      await rejectsWith("storage-failed", harness.store.open(kept.facts.blobId));
+      await rejectsWith("storage-failed", harness.store.remove([kept.info.blobId]));
+      await rejectsWith("storage-failed", harness.store.open(kept.info.blobId));
       await rejectsWith("storage-failed", writer.write(kept.bytes));
-      await rejectsWith("storage-failed", writer.commit(kept.facts));
+      await rejectsWith("storage-failed", writer.commit(kept.info));
       assert.equal(failures, 1);
       assert.equal(timesDone("sync-file") + timesDone("sync-directory"), syncs);
       await harness.close();
@@ -185,9 +185,9 @@ describe("File blob store: a disk that is full", () => {
       await rejectsWith("not-enough-space", harness.store.store([blob, blobOf(5)]));
       disk.before = () => undefined;
       assert.equal(await harness.stagesOnDisk(), 0);
-      await rejectsWith("blob-not-found", harness.store.open(blob.facts.blobId));
+      await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
       await stream(harness.store, blob);
-      assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+      assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
     });
 
   test("small blobs stored together are all kept or none", async () => {
@@ -199,7 +199,7 @@ describe("File blob store: a disk that is full", () => {
     await rejectsWith("not-enough-space", harness.store.store(blobs));
     disk.before = () => undefined;
     assert.equal(await harness.stagesOnDisk(), 0);
-    for (const { facts } of blobs) await rejectsWith("blob-not-found", harness.store.open(facts.blobId));
+    for (const { info } of blobs) await rejectsWith("blob-not-found", harness.store.open(info.blobId));
   });
 
   test("no space for a new directory fails that upload alone", async () => {
@@ -213,6 +213,6 @@ describe("File blob store: a disk that is full", () => {
     await rejectsWith("not-enough-space", stream(harness.store, blob));
     disk.before = () => undefined;
     await harness.store.store([blob]);
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 });

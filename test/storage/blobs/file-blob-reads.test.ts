@@ -5,8 +5,8 @@ import { after, before, describe, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { newBlobId } from "../../../node/base/ids.ts";
-import { SharedPlaces } from "../../../node/base/shared-places.ts";
-import { ChunkBuffers } from "../../../node/storage/blobs/chunk-buffers.ts";
+import { FairSharePool } from "../../../node/base/shared-places.ts";
+import { ReadBufferPool } from "../../../node/storage/blobs/chunk-buffers.ts";
 import { BlockChecksums, blockBytes, headerBytes } from "../../../node/storage/blobs/format.ts";
 import { type SpyDisk, spyDisk, systemError } from "../spy-disk.ts";
 import { type BlobHarness, blobHarness, onlyFiles } from "./blob-harness.ts";
@@ -28,7 +28,7 @@ describe("File blob store: reading", () => {
     await stream(harness.store, blob);
     disk.done.length = 0;
     assert.ok(
-      (await readBack(harness.store, blob.facts.blobId, range)).equals(blob.bytes.subarray(range.start, range.end)),
+      (await readBack(harness.store, blob.info.blobId, range)).equals(blob.bytes.subarray(range.start, range.end)),
     );
     return disk.done.filter(({ operation }) => operation === "read").map(({ bytes }) => bytes);
   }
@@ -47,10 +47,10 @@ describe("File blob store: reading", () => {
   test("with buffers the chunks lie in two in turn, and the next reader has them, unless a reader broke off and may hold them yet", async () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
-    const buffers = new ChunkBuffers();
+    const buffers = new ReadBufferPool();
     const read = async (chunks: number) => {
       const used: ArrayBufferLike[] = [];
-      const reader = await harness.store.open(blob.facts.blobId);
+      const reader = await harness.store.open(blob.info.blobId);
       let at = 0;
       for await (const chunk of reader.read({ start: 0, end: blob.bytes.length }, buffers)) {
         assert.ok(chunk.every((byte, offset) => byte === blob.bytes[at + offset]));
@@ -71,9 +71,9 @@ describe("File blob store: reading", () => {
   test("where many read slowly, those who come later have small buffers, until others are through", async () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
-    const buffers = new ChunkBuffers(new SharedPlaces(64 << 20));
+    const buffers = new ReadBufferPool(new FairSharePool(64 << 20));
     const begin = async () => {
-      const reader = await harness.store.open(blob.facts.blobId);
+      const reader = await harness.store.open(blob.info.blobId);
       const chunks = reader.read({ start: 0, end: blob.bytes.length }, buffers)[Symbol.asyncIterator]();
       const { value } = await chunks.next();
       return { chunks, first: value?.length ?? 0 };
@@ -99,8 +99,8 @@ describe("File blob store: reading", () => {
   test("with buffers the next chunk is read while the reader has the former one", async () => {
     const blob = blobOf(2_000_000);
     await stream(harness.store, blob);
-    const reader = await harness.store.open(blob.facts.blobId);
-    const chunks = reader.read({ start: 0, end: blob.bytes.length }, new ChunkBuffers())[Symbol.asyncIterator]();
+    const reader = await harness.store.open(blob.info.blobId);
+    const chunks = reader.read({ start: 0, end: blob.bytes.length }, new ReadBufferPool())[Symbol.asyncIterator]();
     const { value } = await chunks.next();
     const chunkBytes = value?.length ?? 0;
     const isRead = () =>
@@ -120,8 +120,8 @@ describe("File blob store: reading", () => {
       ]) {
         const blob = blobOf(size);
         await stream(harness.store, blob);
-        await change(harness.pathOf(blob.facts.blobId));
-        await rejectsWith("blob-damaged", harness.store.open(blob.facts.blobId));
+        await change(harness.pathOf(blob.info.blobId));
+        await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
       }
   });
 
@@ -129,8 +129,8 @@ describe("File blob store: reading", () => {
     const [blob, other] = [blobOf(70_000), blobOf(70_000)];
     await stream(harness.store, blob);
     await stream(harness.store, other);
-    await copyFile(harness.pathOf(other.facts.blobId), harness.pathOf(blob.facts.blobId));
-    await rejectsWith("blob-damaged", harness.store.open(blob.facts.blobId));
+    await copyFile(harness.pathOf(other.info.blobId), harness.pathOf(blob.info.blobId));
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
   });
 
   test("a right block in the wrong place is damaged, within a blob and between two", async () => {
@@ -138,30 +138,30 @@ describe("File blob store: reading", () => {
     const [blob, other] = [blobOf(Buffer.concat([part, part, part])), blobOf(Buffer.concat([part, part, part]))];
     await stream(harness.store, blob);
     await stream(harness.store, other);
-    const path = harness.pathOf(blob.facts.blobId);
+    const path = harness.pathOf(blob.info.blobId);
     const file = await readFile(path);
     const table = headerBytes + 3 * blockBytes;
     const swapped = Buffer.from(file);
     file.copy(swapped, table, table + 4, table + 8);
     file.copy(swapped, table + 4, table, table + 4);
     await writeFile(path, swapped);
-    await rejectsWith("blob-damaged", readBack(harness.store, blob.facts.blobId));
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
 
-    const foreign = await readFile(harness.pathOf(other.facts.blobId));
+    const foreign = await readFile(harness.pathOf(other.info.blobId));
     await writeFile(path, Buffer.concat([file.subarray(0, table), foreign.subarray(table)]));
-    await rejectsWith("blob-damaged", readBack(harness.store, blob.facts.blobId));
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
   });
 
   test("bytes and checksum changed together are damaged in a small blob: the table has a checksum of its own", async () => {
     const blob = blobOf(1000);
     await stream(harness.store, blob);
-    const path = harness.pathOf(blob.facts.blobId);
+    const path = harness.pathOf(blob.info.blobId);
     const file = await readFile(path);
     file.writeUInt8(file.readUInt8(headerBytes) ^ 1, headerBytes);
     const plain = file.subarray(headerBytes, headerBytes + 1000);
-    file.writeUInt32BE(crc32(plain, new BlockChecksums(blob.facts.blobId).seed(0)), headerBytes + 1000);
+    file.writeUInt32BE(crc32(plain, new BlockChecksums(blob.info.blobId).seed(0)), headerBytes + 1000);
     await writeFile(path, file);
-    await rejectsWith("blob-damaged", harness.store.open(blob.facts.blobId));
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
   });
 
   test("a block that the disk does not show is not called damaged, and is read once the disk shows it again", async () => {
@@ -170,21 +170,21 @@ describe("File blob store: reading", () => {
     disk.before = ({ operation, bytes }) => {
       if (operation === "read" && bytes > headerBytes) throw systemError("EIO");
     };
-    await rejectsWith("storage-unreadable", readBack(harness.store, blob.facts.blobId));
+    await rejectsWith("storage-unreadable", readBack(harness.store, blob.info.blobId));
     for (const code of ["EMFILE", "EACCES", "EIO", "ESTALE"]) {
       disk.before = ({ operation }) => {
         if (operation === "open") throw systemError(code);
       };
-      await rejectsWith("storage-unreadable", harness.store.open(blob.facts.blobId));
+      await rejectsWith("storage-unreadable", harness.store.open(blob.info.blobId));
     }
     disk.before = () => undefined;
-    assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("a reader is closed only when its read has returned: the descriptor could name another file by then", async () => {
     const blob = blobOf(3_000_000); // more than opening reads at once
     await stream(harness.store, blob);
-    const reader = await harness.store.open(blob.facts.blobId);
+    const reader = await harness.store.open(blob.info.blobId);
     const gate = Promise.withResolvers<void>();
     disk.before = ({ operation }) => (operation === "read" ? gate.promise : undefined);
     disk.done.length = 0;
@@ -204,11 +204,11 @@ describe("File blob store: reading", () => {
   test("names that are no blob ids are passed over, and damaged headers left out", async () => {
     const blob = blobOf(10);
     await harness.store.store([blob]);
-    await writeFile(join(harness.pathOf(blob.facts.blobId), "..", "notes.txt"), "by hand");
+    await writeFile(join(harness.pathOf(blob.info.blobId), "..", "notes.txt"), "by hand");
     await writeFile(join(harness.dataDir, "blobs", "notes.txt"), "by hand");
-    await harness.damage(blob.facts.blobId, "header");
+    await harness.damage(blob.info.blobId, "header");
     const ids = (await harness.store.list(undefined, 1000)).map(({ blobId }) => blobId);
-    assert.ok(!ids.includes(blob.facts.blobId));
+    assert.ok(!ids.includes(blob.info.blobId));
     await harness.reopen();
     await harness.counted();
   });
@@ -218,7 +218,7 @@ describe("File blob store: reading", () => {
     const [remade, removed, kept] = [blobOf(100), blobOf(20), blobOf(3)];
     await own.counted();
     for (const blob of [remade, removed, kept]) await stream(own.store, blob);
-    for (const { facts } of [remade, removed]) await rm(own.pathOf(facts.blobId));
+    for (const { info } of [remade, removed]) await rm(own.pathOf(info.blobId));
     await stream(own.store, remade);
     await Array.fromAsync(own.store.blobIds());
     const usage = own.store.usage();
@@ -230,11 +230,11 @@ describe("File blob store: reading", () => {
     const own = await blobHarness({ segments: onlyFiles });
     const blob = blobOf(300_000);
     await stream(own.store, blob);
-    const path = own.pathOf(blob.facts.blobId);
+    const path = own.pathOf(blob.info.blobId);
     const encoded = await readFile(path);
-    await own.store.remove([blob.facts.blobId]);
+    await own.store.remove([blob.info.blobId]);
     await writeFile(path, encoded);
-    await own.store.remove([blob.facts.blobId]);
+    await own.store.remove([blob.info.blobId]);
     assert.deepEqual(own.store.usage(), { files: 0, bytes: 0 });
     await own.close();
   });
@@ -252,18 +252,18 @@ describe("File blob store: descriptors", () => {
     const before = openFilesBelow(harness.dataDir);
     if (before === undefined) return t.skip("NOT RUN: this system does not list open files");
     const range = { start: 0, end: 3_000_000 };
-    const begin = async () => (await harness.store.open(blob.facts.blobId)).read(range)[Symbol.asyncIterator]();
+    const begin = async () => (await harness.store.open(blob.info.blobId)).read(range)[Symbol.asyncIterator]();
 
-    for await (const _ of (await harness.store.open(blob.facts.blobId)).read(range)) break;
+    for await (const _ of (await harness.store.open(blob.info.blobId)).read(range)) break;
     await assert.rejects(async () => {
-      for await (const _ of (await harness.store.open(blob.facts.blobId)).read(range))
+      for await (const _ of (await harness.store.open(blob.info.blobId)).read(range))
         throw new Error("the consumer failed");
     }, /the consumer failed/);
     await (await begin()).return?.();
     await assert.rejects(async () => (await begin()).throw?.(new Error("thrown in")), /thrown in/);
     const inTheMiddle = await begin();
     await Promise.all([inTheMiddle.next(), inTheMiddle.next(), inTheMiddle.return?.()]);
-    const reader = await harness.store.open(blob.facts.blobId);
+    const reader = await harness.store.open(blob.info.blobId);
     const closedFromOutside = reader.read(range)[Symbol.asyncIterator]();
     const next = closedFromOutside.next();
     await Promise.allSettled([reader.close(), reader.close(), next]);
@@ -271,10 +271,10 @@ describe("File blob store: descriptors", () => {
       if ((await closedFromOutside.next()).done === true) throw new Error("nothing more comes");
     });
     await (await harness.store.open(newBlobId()).catch(() => undefined))?.close();
-    await harness.damage(blob.facts.blobId, "bytes");
-    await rejectsWith("blob-damaged", readBack(harness.store, blob.facts.blobId));
-    await harness.damage(blob.facts.blobId, "header");
-    await rejectsWith("blob-damaged", harness.store.open(blob.facts.blobId));
+    await harness.damage(blob.info.blobId, "bytes");
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
+    await harness.damage(blob.info.blobId, "header");
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
     assert.equal(openFilesBelow(harness.dataDir), before);
   });
 
@@ -283,14 +283,14 @@ describe("File blob store: descriptors", () => {
     await stream(harness.store, blob); // its directory stays open
     const before = openFilesBelow(harness.dataDir);
     if (before === undefined) return t.skip("NOT RUN: this system does not list open files");
-    const cancelled = await harness.store.stage(blob.facts.blobId, undefined);
+    const cancelled = await harness.store.stage(blob.info.blobId, undefined);
     await cancelled.write(blob.bytes);
     await cancelled.cancel();
-    const wrong = await harness.store.stage(blob.facts.blobId, undefined);
-    await rejectsWith("size-mismatch", wrong.commit(blob.facts));
+    const wrong = await harness.store.stage(blob.info.blobId, undefined);
+    await rejectsWith("size-mismatch", wrong.commit(blob.info));
     assert.equal(openFilesBelow(harness.dataDir), before);
     await harness.store.stage(newBlobId(), undefined);
-    await harness.store.open(blob.facts.blobId);
+    await harness.store.open(blob.info.blobId);
     await harness.store.close();
     assert.equal(openFilesBelow(harness.dataDir), 0);
   });

@@ -13,7 +13,7 @@ import {
   encodeHeader,
   fileBytes,
   headerBytes,
-  plainBytes,
+  payloadBytes,
 } from "../../../node/storage/blobs/format.ts";
 
 const blobId = "01234567-89ab-4def-8123-456789abcdef" as BlobId;
@@ -70,7 +70,7 @@ describe("Blob format", () => {
     fc.assert(
       fc.property(sizes, (size) => {
         const possible = Math.min(size, 2 ** 52);
-        assert.equal(plainBytes(fileBytes(possible)), possible);
+        assert.equal(payloadBytes(fileBytes(possible)), possible);
       }),
     );
   });

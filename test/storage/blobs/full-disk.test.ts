@@ -40,12 +40,12 @@ describe("File blob store: a real disk of 8 MiB", { skip }, () => {
     await assert.rejects(fill(), (error) => hasCode(error, "not-enough-space"));
     const small = Array.from({ length: 200 }, () => blobOf(3000));
     await rejectsWith("not-enough-space", harness.store.store(small));
-    for (const { facts } of small) await rejectsWith("blob-not-found", harness.store.open(facts.blobId));
+    for (const { info } of small) await rejectsWith("blob-not-found", harness.store.open(info.blobId));
     assert.equal(await harness.stagesOnDisk(), 0);
     assert.ok(kept.length > 10);
-    for (const { facts, bytes } of kept) assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of kept) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
 
-    await harness.store.remove(kept.slice(0, 5).map(({ facts }) => facts.blobId));
+    await harness.store.remove(kept.slice(0, 5).map(({ info }) => info.blobId));
     const writer = await harness.store.stage(newBlobId(), undefined);
     await writer.cancel();
     await stream(harness.store, blobOf(300_000));

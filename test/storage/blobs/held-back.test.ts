@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { silentLogger } from "../../../node/base/logger.ts";
-import { SharedPlaces } from "../../../node/base/shared-places.ts";
+import { FairSharePool } from "../../../node/base/shared-places.ts";
 import { type BlobStoreOnDisk, openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
 import type { BlobWriter } from "../../../node/storage/types.ts";
 import { type SpyDisk, spyDisk } from "../spy-disk.ts";
@@ -26,8 +26,8 @@ describe("Blob store: many clients that stop in the middle", () => {
       logger: silentLogger,
       metrics: undefined,
       onFatal: (error) => assert.ifError(error),
-      makesMissingFolders: true,
-      memory: new SharedPlaces(2 * mostHeldBytes),
+      createsMissingFolders: true,
+      memory: new FairSharePool(2 * mostHeldBytes),
     });
   });
   after(async () => {
@@ -44,7 +44,7 @@ describe("Blob store: many clients that stop in the middle", () => {
       const blobs = Array.from({ length: count }, () => blobOf(5 * chunkBytes));
       const writers: BlobWriter[] = [];
       for (const blob of blobs) {
-        const writer = await store.stage(blob.facts.blobId, expectedBytes);
+        const writer = await store.stage(blob.info.blobId, expectedBytes);
         await write(writer, blob, 0, 4);
         writers.push(writer);
       }
@@ -54,8 +54,8 @@ describe("Blob store: many clients that stop in the middle", () => {
       for (const [at, writer] of writers.entries()) {
         const blob = blobs[at] as TestBlob;
         await write(writer, blob, 4, 5);
-        await writer.commit(blob.facts);
-        assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+        await writer.commit(blob.info);
+        assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
       }
     });
   }
@@ -63,7 +63,7 @@ describe("Blob store: many clients that stop in the middle", () => {
   test("large chunks between small ones are written in their order, and are not needed afterwards", async () => {
     const sizes = [200_000, 300_000, 10, 1 << 20, 256 << 10, 100_000, 200_000, 400_000, 7];
     const blob = blobOf(sizes.reduce((sum, size) => sum + size));
-    const writer = await store.stage(blob.facts.blobId, undefined);
+    const writer = await store.stage(blob.info.blobId, undefined);
     let at = 0;
     for (const size of sizes) {
       const chunk = Buffer.from(blob.bytes.subarray(at, at + size));
@@ -71,14 +71,14 @@ describe("Blob store: many clients that stop in the middle", () => {
       chunk.fill(0);
       at += size;
     }
-    await writer.commit(blob.facts);
-    assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+    await writer.commit(blob.info);
+    assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("what was held back for blobs that have ended is free again", async () => {
     disk.done.length = 0;
     const blob = blobOf(2 * chunkBytes);
-    const writer = await store.stage(blob.facts.blobId, undefined);
+    const writer = await store.stage(blob.info.blobId, undefined);
     await write(writer, blob, 0, 2);
     assert.deepEqual(
       disk.done.filter(({ operation }) => operation === "write"),

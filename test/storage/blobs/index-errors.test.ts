@@ -18,9 +18,9 @@ async function storedIn({ store }: BlobHarness): Promise<readonly [TestBlob, ...
   return blobs as [TestBlob, ...TestBlob[]];
 }
 
-const idsOf = (blobs: readonly TestBlob[]) => blobs.map(({ facts }) => facts.blobId);
-const isRowOf = ({ facts }: TestBlob, key: Uint8Array) =>
-  Buffer.from(facts.blobId.replaceAll("-", ""), "hex").equals(key.subarray(1));
+const idsOf = (blobs: readonly TestBlob[]) => blobs.map(({ info }) => info.blobId);
+const isRowOf = ({ info }: TestBlob, key: Uint8Array) =>
+  Buffer.from(info.blobId.replaceAll("-", ""), "hex").equals(key.subarray(1));
 const flipped = (value: Uint8Array) => value.map((byte, at) => (at === 10 ? byte ^ 1 : byte));
 
 /** Lists the blobs again and again, as garbage collection does: that has the rewriter try again what it could not do. */
@@ -44,7 +44,7 @@ async function countedWithout(harness: BlobHarness, disk: SpyDisk, blob: TestBlo
   const store = await harness.reopen();
   disk.snapshots = () => ({});
   await store.counted;
-  while (store.mayHoldMore) await Array.fromAsync(store.blobIds());
+  while (store.hasUnknownBlobs) await Array.fromAsync(store.blobIds());
   return store;
 }
 
@@ -53,7 +53,7 @@ test("Segments: an index that cannot be read for a while brings back neither rem
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
   const [healed, ...others] = await storedIn(harness);
-  await harness.damage(healed.facts.blobId, "bytes");
+  await harness.damage(healed.info.blobId, "bytes");
   await harness.store.store([healed]);
   const store = await harness.reopen();
   await store.counted;
@@ -72,7 +72,7 @@ test("Segments: an index that cannot be read for a while brings back neither rem
   for (let look = 0; look < 200; look += 1) await systemDisk.names(harness.dataDir);
   disk.reads = () => ({});
 
-  assert.ok((await readBack(store, healed.facts.blobId)).equals(healed.bytes));
+  assert.ok((await readBack(store, healed.info.blobId)).equals(healed.bytes));
   await firstSegmentGoes(harness, store);
   assert.deepEqual((await Array.fromAsync(store.blobIds())).flat(), idsOf([healed, ...others.slice(14)]).toSorted());
 });
@@ -96,7 +96,7 @@ test("Segments: a blob that the count has missed is moved, whichever read of its
     await firstSegmentGoes(harness, store);
 
     disk.reads = () => ({});
-    assert.ok((await readBack(store, kept.facts.blobId)).equals(kept.bytes), `read ${failing}`);
+    assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes), `read ${failing}`);
   }
 });
 
@@ -112,9 +112,9 @@ test("Segments: a row that rots after it was counted keeps neither its segment n
   disk.before = ({ operation }) => {
     if (operation === "level-write") disk.reads = () => ({});
   };
-  await rejectsWith("storage-unreadable", store.open(rotten.facts.blobId));
-  while (store.mayHoldMore) await Array.fromAsync(store.blobIds());
-  assert.ok((await readBack(store, rotten.facts.blobId)).equals(rotten.bytes));
+  await rejectsWith("storage-unreadable", store.open(rotten.info.blobId));
+  while (store.hasUnknownBlobs) await Array.fromAsync(store.blobIds());
+  assert.ok((await readBack(store, rotten.info.blobId)).equals(rotten.bytes));
 
   await store.remove(idsOf(blobs));
 

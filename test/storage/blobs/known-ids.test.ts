@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newBlobId } from "../../../node/base/ids.ts";
 import { idBytes, readId, writeId } from "../../../node/storage/blobs/format.ts";
-import { KnownIds } from "../../../node/storage/blobs/known-ids.ts";
+import { IdBloomFilter } from "../../../node/storage/blobs/known-ids.ts";
 
 const someIds = (count: number) =>
   Array.from({ length: count }, () => {
@@ -14,12 +14,12 @@ const someIds = (count: number) =>
   });
 
 test("Known ids: what was noted is known for ever, hardly anything else is, and before all were noted everything may be", () => {
-  const known = new KnownIds();
+  const known = new IdBloomFilter();
   const noted = someIds(20_000);
   const others = someIds(20_000);
-  for (const id of noted) known.note(id);
-  assert.ok(others.every((id) => known.mayHave(id)));
+  for (const id of noted) known.add(id);
+  assert.ok(others.every((id) => known.mayContain(id)));
   known.isComplete = true;
-  assert.ok(noted.every((id) => known.mayHave(id)));
-  assert.ok(others.filter((id) => known.mayHave(id)).length < 10);
+  assert.ok(noted.every((id) => known.mayContain(id)));
+  assert.ok(others.filter((id) => known.mayContain(id)).length < 10);
 });

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { checksumsOf, headerBytes } from "../../../node/storage/blobs/format.ts";
-import { namesIn } from "../../../node/storage/directories.ts";
+import { listDirectory } from "../../../node/storage/directories.ts";
 import type { StorageDisk } from "../../../node/storage/disk.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
 import { seeded } from "../../raft/support.ts";
@@ -29,9 +29,9 @@ function joined(parts: readonly TestBlob[]): TestBlob {
 }
 
 async function link(store: BlobStore, parts: readonly TestBlob[], whole = joined(parts)): Promise<TestBlob> {
-  const writer = await store.stageLinked(whole.facts.blobId);
-  for (const { facts } of parts) await writer.append(facts, async () => undefined);
-  await writer.commit(whole.facts, checksumsOf(whole.facts.blobId, whole.bytes).tableCrc);
+  const writer = await store.stageLinked(whole.info.blobId);
+  for (const { info } of parts) await writer.append(info, async () => undefined);
+  await writer.commit(whole.info, checksumsOf(whole.info.blobId, whole.bytes).tableCrc);
   return whole;
 }
 
@@ -39,14 +39,14 @@ async function link(store: BlobStore, parts: readonly TestBlob[], whole = joined
 async function linkAlone(store: BlobStore, partSizes?: readonly number[]): Promise<TestBlob> {
   const parts = await storeParts(store, partSizes);
   const whole = await link(store, parts);
-  await store.remove(parts.map(({ facts }) => facts.blobId));
+  await store.remove(parts.map(({ info }) => info.blobId));
   return whole;
 }
 
 /** The names of a blob's file and folder that exist. */
-async function namesOf(disk: StorageDisk, harness: BlobHarness, { facts }: TestBlob): Promise<readonly string[]> {
-  const names = await namesIn(disk, dirname(harness.pathOf(facts.blobId)));
-  return names.filter((name) => name.startsWith(facts.blobId));
+async function namesOf(disk: StorageDisk, harness: BlobHarness, { info }: TestBlob): Promise<readonly string[]> {
+  const names = await listDirectory(disk, dirname(harness.pathOf(info.blobId)));
+  return names.filter((name) => name.startsWith(info.blobId));
 }
 
 const writtenBytes = ({ done }: SpyDisk) =>
@@ -67,23 +67,23 @@ onEachDisk((newPlace) => {
     const { disk, harness } = opened;
     const parts = await storeParts(harness.store);
     disk.done.length = 0;
-    const { facts, bytes } = await link(harness.store, parts);
+    const { info, bytes } = await link(harness.store, parts);
     assert.ok(writtenBytes(disk) < 2000, `${writtenBytes(disk)} bytes were written`);
-    await harness.store.remove(parts.map((part) => part.facts.blobId));
+    await harness.store.remove(parts.map((part) => part.info.blobId));
     const store = await harness.reopen();
     const edges = [0, 65_536, 1_200_000, 1_200_001, 1_200_002, 1_500_001, bytes.length];
     for (const start of edges)
       for (const end of edges.filter((edge) => edge >= start))
-        assert.ok((await readBack(store, facts.blobId, { start, end })).equals(bytes.subarray(start, end)));
+        assert.ok((await readBack(store, info.blobId, { start, end })).equals(bytes.subarray(start, end)));
     const [listed] = await store.list(undefined, 10);
-    assert.deepEqual(listed, { ...facts, staged: listed?.staged });
+    assert.deepEqual(listed, { ...info, staged: listed?.staged });
   });
 
   test("Linked blob: parts that begin at the edge of a block get the same CRCs as if their bytes were written", async () => {
     await using opened = await open();
     const { store } = opened.harness;
-    const { facts, bytes } = await linkAlone(store, [5 * 65_536, 17 * 65_536 + 1, 6 * 65_536 - 1, 5 * 65_536 + 7]);
-    assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+    const { info, bytes } = await linkAlone(store, [5 * 65_536, 17 * 65_536 + 1, 6 * 65_536 - 1, 5 * 65_536 + 7]);
+    assert.ok((await readBack(store, info.blobId)).equals(bytes));
   });
 
   test("Linked blob: it counts with its plain bytes, also after a start, and collecting it leaves nothing", async () => {
@@ -95,8 +95,8 @@ onEachDisk((newPlace) => {
     const store = await harness.reopen();
     await harness.counted();
     assert.deepEqual(store.usage(), usage);
-    const collected = await store.collect([whole.facts.blobId], store.lastStaged);
-    assert.deepEqual(collected, { ...usage, lowestLeft: undefined });
+    const collected = await store.collect([whole.info.blobId], store.lastStaged);
+    assert.deepEqual(collected, { ...usage, lowestRemaining: undefined });
     assert.deepEqual([store.usage(), await namesOf(disk, harness, whole)], [{ files: 0, bytes: 0 }, []]);
   });
 
@@ -104,9 +104,9 @@ onEachDisk((newPlace) => {
     await using opened = await open();
     const { disk, harness } = opened;
     const whole = await linkAlone(harness.store);
-    const reader = await harness.store.open(whole.facts.blobId);
-    await harness.store.remove([whole.facts.blobId]);
-    await rejectsWith("blob-not-found", harness.store.open(whole.facts.blobId));
+    const reader = await harness.store.open(whole.info.blobId);
+    await harness.store.remove([whole.info.blobId]);
+    await rejectsWith("blob-not-found", harness.store.open(whole.info.blobId));
     const chunks = await Array.fromAsync(reader.read({ start: 0, end: whole.bytes.length }));
     assert.ok(Buffer.concat(chunks).equals(whole.bytes));
     await harness.store.close();
@@ -118,20 +118,20 @@ onEachDisk((newPlace) => {
     const { disk, harness } = opened;
     const whole = await linkAlone(harness.store);
     await stream(harness.store, whole);
-    assert.deepEqual(await namesOf(disk, harness, whole), [whole.facts.blobId]);
+    assert.deepEqual(await namesOf(disk, harness, whole), [whole.info.blobId]);
     assert.deepEqual(harness.store.usage(), { files: 1, bytes: whole.bytes.length });
-    assert.ok((await readBack(harness.store, whole.facts.blobId)).equals(whole.bytes));
+    assert.ok((await readBack(harness.store, whole.info.blobId)).equals(whole.bytes));
   });
 
   test("Linked blob: damage to any byte of its file is found, and its plain bytes can still be saved", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
-    const { facts, bytes } = await linkAlone(harness.store, [270_000, 10]);
-    const path = harness.pathOf(facts.blobId);
+    const { info, bytes } = await linkAlone(harness.store, [270_000, 10]);
+    const path = harness.pathOf(info.blobId);
     for (let at = 0, length = (await disk.sizeAt(path)) ?? 0; at < length; at += 1) {
       await flipByte(disk, path, at);
-      await rejectsWith("blob-damaged", readBack(harness.store, facts.blobId));
-      assert.ok(bytes.equals(await harness.store.unchecked(facts.blobId, 0, bytes.length)), `byte ${at}`);
+      await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
+      assert.ok(bytes.equals(await harness.store.readUnverified(info.blobId, 0, bytes.length)), `byte ${at}`);
       await flipByte(disk, path, at);
     }
   });
@@ -139,12 +139,12 @@ onEachDisk((newPlace) => {
   test("Linked blob: a damaged or missing extent makes it damaged", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
-    const { facts } = await linkAlone(harness.store);
-    const second = `${harness.pathOf(facts.blobId)}.links/1200001.128`;
+    const { info } = await linkAlone(harness.store);
+    const second = `${harness.pathOf(info.blobId)}.links/1200001.128`;
     await flipByte(disk, second, headerBytes + 200_000);
-    await rejectsWith("blob-damaged", readBack(harness.store, facts.blobId));
+    await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
     await disk.unlink(second);
-    await rejectsWith("blob-damaged", readBack(harness.store, facts.blobId));
+    await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
   });
 
   test("Linked blob: nothing is kept of one whose part is damaged, missing, or not the one that was hashed", async () => {
@@ -156,7 +156,7 @@ onEachDisk((newPlace) => {
     await rejectsWith("digest-mismatch", link(store, parts.toReversed(), whole));
     await rejectsWith("size-mismatch", link(store, parts.slice(1), whole));
     await rejectsWith("blob-not-found", link(store, [...parts, blobOf(300_000)], whole));
-    await harness.damage(parts[1]!.facts.blobId, "bytes");
+    await harness.damage(parts[1]!.info.blobId, "bytes");
     await rejectsWith("blob-damaged", link(store, parts, whole));
     assert.deepEqual([await namesOf(disk, harness, whole), await harness.stagesOnDisk()], [[], 0]);
   });
@@ -164,9 +164,9 @@ onEachDisk((newPlace) => {
   test("Linked blob: an id that exists is refused, and its blob stays", async () => {
     await using opened = await open();
     const { store } = opened.harness;
-    const { facts, bytes } = await linkAlone(store);
-    await rejectsWith("internal-error", store.stageLinked(facts.blobId));
-    assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+    const { info, bytes } = await linkAlone(store);
+    await rejectsWith("internal-error", store.stageLinked(info.blobId));
+    assert.ok((await readBack(store, info.blobId)).equals(bytes));
   });
 
   test("Linked blob: parts are copied on a file system without hard links", async () => {
@@ -175,24 +175,24 @@ onEachDisk((newPlace) => {
     disk.before = ({ operation }) => {
       if (operation === "link") throw systemError("EPERM");
     };
-    const { facts, bytes } = await linkAlone(harness.store);
-    assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+    const { info, bytes } = await linkAlone(harness.store);
+    assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
 
   test("Linked blob: of a stream, only what follows the linked extent is written", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
-    const { facts, bytes } = blobOf(300_001);
+    const { info, bytes } = blobOf(300_001);
     const path = join(harness.dataDir, "spool");
     await putFile(disk, path, Buffer.concat([randomBytes(100), bytes.subarray(0, -1), randomBytes(100)]));
     disk.done.length = 0;
-    const writer = await harness.store.stageLinked(facts.blobId);
+    const writer = await harness.store.stageLinked(info.blobId);
     assert.ok(await writer.link({ path, offsetBytes: 100, sizeBytes: 300_000 }));
     for (const chunk of [bytes.subarray(0, 1000), bytes.subarray(1000)]) await writer.write(chunk);
-    await writer.commit(facts, checksumsOf(facts.blobId, bytes).tableCrc);
+    await writer.commit(info, checksumsOf(info.blobId, bytes).tableCrc);
     assert.ok(writtenBytes(disk) < 1000);
     await disk.unlink(path);
-    assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+    assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
 });
 
@@ -206,11 +206,11 @@ test("Linked blob: writing and reading one of many parts keeps few files open", 
   disk.before = ({ operation }) => {
     if (operation === "open") most = Math.max(most, openFilesBelow(harness.dataDir) ?? 0);
   };
-  const { facts, bytes } = await link(
+  const { info, bytes } = await link(
     harness.store,
     Array.from({ length: 200 }, () => part!),
   );
-  assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+  assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   assert.ok(most <= before + 3, `${most} files were open, ${before} before`);
 });
 
@@ -220,8 +220,8 @@ test("Linked blob: closing the store removes one that is not committed", async (
   const harness = await blobHarness({ disk, dataDir: path });
   const parts = await storeParts(harness.store);
   const whole = joined(parts);
-  const writer = await harness.store.stageLinked(whole.facts.blobId);
-  await writer.append(parts[0]!.facts, async () => undefined);
+  const writer = await harness.store.stageLinked(whole.info.blobId);
+  await writer.append(parts[0]!.info, async () => undefined);
   await harness.close();
   assert.deepEqual(await namesOf(disk, harness, whole), []);
 });
@@ -232,7 +232,7 @@ test("Linked blob: its folder is durable before its file appears, and stays unti
   const harness = await blobHarness({ disk, dataDir: "/", segments: onlyFiles });
   const parts = await storeParts(harness.store, [10, 10]);
   disk.done.length = 0;
-  const { blobId } = (await link(harness.store, parts)).facts;
+  const { blobId } = (await link(harness.store, parts)).info;
   const file = harness.pathOf(blobId);
   const reader = await harness.store.open(blobId);
   // A folder that could not be listed is examined when its last reader leaves: here, while the removal is not synced yet.
@@ -268,7 +268,7 @@ for (const ending of ["removed", "replaced"] as const)
     for (let run = 0, isCut = true; isCut; run += 1) {
       const simulated = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(run) });
       const disk = spyDisk(simulated.boot());
-      const segments = { limitBytes: 100, aheadBytes: 1000 };
+      const segments = { limitBytes: 100, preallocateBytes: 1000 };
       const { store } = await blobHarness({ disk, dataDir: "/", segments });
       const parts = await storeParts(store, [3000, 5000, 10]);
       const whole = joined(parts);
@@ -284,9 +284,9 @@ for (const ending of ["removed", "replaced"] as const)
       const work = async () => {
         await link(store, parts, whole);
         mustExist = true;
-        await store.remove(parts.slice(0, 2).map(({ facts }) => facts.blobId));
+        await store.remove(parts.slice(0, 2).map(({ info }) => info.blobId));
         mustExist = ending === "replaced";
-        await (ending === "removed" ? store.remove([whole.facts.blobId]) : stream(store, whole));
+        await (ending === "removed" ? store.remove([whole.info.blobId]) : stream(store, whole));
         return false;
       };
       isCut = await Promise.race([cut.promise, work()]);
@@ -296,10 +296,10 @@ for (const ending of ["removed", "replaced"] as const)
       const harness = await blobHarness({ disk: again, dataDir: "/", segments });
       await harness.counted();
       const names = await namesOf(again, harness, whole);
-      const exists = names.includes(whole.facts.blobId);
+      const exists = names.includes(whole.info.blobId);
       assert.ok(exists || !mustExist, `run ${run}: an acknowledged blob is gone`);
-      if (exists) assert.ok((await readBack(harness.store, whole.facts.blobId)).equals(whole.bytes), `run ${run}`);
-      const isLinked = exists && ((await again.sizeAt(harness.pathOf(whole.facts.blobId))) ?? 0) < whole.bytes.length;
+      if (exists) assert.ok((await readBack(harness.store, whole.info.blobId)).equals(whole.bytes), `run ${run}`);
+      const isLinked = exists && ((await again.sizeAt(harness.pathOf(whole.info.blobId))) ?? 0) < whole.bytes.length;
       assert.equal(names.length, Number(exists) + Number(isLinked), `run ${run}: ${names.join(", ")}`);
       await harness.close();
     }

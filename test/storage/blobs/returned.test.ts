@@ -26,9 +26,9 @@ async function storedIn(harness: BlobHarness, sizeBytes: number): Promise<readon
 
 async function wholeIn(store: BlobStore, blobs: readonly TestBlob[]): Promise<number> {
   let whole = 0;
-  for (const { facts, bytes } of blobs)
+  for (const { info, bytes } of blobs)
     if (
-      await readBack(store, facts.blobId).then(
+      await readBack(store, info.blobId).then(
         (read) => read.equals(bytes),
         () => false,
       )
@@ -155,8 +155,8 @@ async function reopenedUnread(harness: BlobHarness, disk: SpyDisk): Promise<Blob
 /** The disk shows them again, until all of them are read. */
 async function readAgain(harness: BlobHarness, disk: SpyDisk, store: BlobStoreOnDisk): Promise<void> {
   disk.before = () => undefined;
-  while (store.mayHoldMore) {
-    store.makeRoom(1);
+  while (store.hasUnknownBlobs) {
+    store.reclaimSpace(1);
     await settled(harness);
   }
 }
@@ -167,7 +167,7 @@ test("Segments: what the disk does not show while the index is made anew is not 
   const blobs = await storedIn(harness, 10_000);
   const store = await reopenedUnread(harness, disk);
   await store.counted;
-  for (const { facts } of blobs) await rejectsWith("storage-unreadable", store.open(facts.blobId));
+  for (const { info } of blobs) await rejectsWith("storage-unreadable", store.open(info.blobId));
   disk.before = () => undefined;
   await settled(harness);
 
@@ -183,7 +183,7 @@ test("Segments: where the disk shows two records of a blob again, and the first 
   const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
   for (const blob of blobs) await harness.store.store([blob]);
   const [twice] = blobs as [TestBlob];
-  await harness.damage(twice.facts.blobId, "bytes");
+  await harness.damage(twice.info.blobId, "bytes");
   await harness.store.store([twice]);
   const store = await reopenedUnread(harness, disk);
   await store.counted;
@@ -261,8 +261,8 @@ test("Segments: a wrong bit in a row of the index costs no blob", async () => {
   const [first, ...others] = blobs as [TestBlob, ...TestBlob[]];
   await harness.store.close();
   const memory = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
-  const level = await systemDisk.openLevel(join(harness.dataDir, "segment-index"), memory);
-  const key = Buffer.from(`62${first.facts.blobId.replaceAll("-", "")}`, "hex");
+  const level = await systemDisk.openLevelDb(join(harness.dataDir, "segment-index"), memory);
+  const key = Buffer.from(`62${first.info.blobId.replaceAll("-", "")}`, "hex");
   const value = Buffer.from(level.get(key) ?? assert.fail("no row"));
   value.writeUInt8(value.readUInt8(40) ^ 1, 40);
   await level.write([{ key, value }], { sync: true });
@@ -274,12 +274,16 @@ test("Segments: a wrong bit in a row of the index costs no blob", async () => {
     operation === "read" && path.includes("/segments/") ? shown.promise : undefined;
   await store.counted;
   const { files } = store.usage();
-  assert.deepEqual([files, store.mayHoldMore], [others.length, true], "a node that is being removed is not empty yet");
+  assert.deepEqual(
+    [files, store.hasUnknownBlobs],
+    [others.length, true],
+    "a node that is being removed is not empty yet",
+  );
   shown.resolve();
-  await store.remove(others.map(({ facts }) => facts.blobId));
-  while (!(await listed(store)).has(first.facts.blobId)) await settled(harness);
+  await store.remove(others.map(({ info }) => info.blobId));
+  while (!(await listed(store)).has(first.info.blobId)) await settled(harness);
   await settled(harness);
   assert.equal(await wholeIn(store, [first]), 1);
-  assert.deepEqual([store.usage().files, store.mayHoldMore], [1, false]);
+  assert.deepEqual([store.usage().files, store.hasUnknownBlobs], [1, false]);
   await harness.close();
 });

@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { crc32 } from "node:zlib";
 import { type BlobId, staged } from "../../../node/base/ids.ts";
 import { writeRecord } from "../../../node/storage/blobs/format.ts";
-import { blobRecordBytes, encodeSegmentHeader, spotOf } from "../../../node/storage/blobs/segment-format.ts";
-import { syncPathTo } from "../../../node/storage/directories.ts";
+import { blobRecordBytes, encodeSegmentHeader, recordLocation } from "../../../node/storage/blobs/segment-format.ts";
+import { syncAncestors } from "../../../node/storage/directories.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { seeded } from "../../raft/support.ts";
 import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
@@ -41,7 +41,7 @@ for (const how of ["damaged", "unreadable"] as const)
       if (isIndexNew) await rm(join(harness.dataDir, "segment-index"), { recursive: true });
       const store = await harness.reopen();
       await store.counted;
-      for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+      for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
       await store.close();
     }
     await harness.close();
@@ -51,7 +51,7 @@ test("Segments: what a killed node has left is read, and found by a new index, t
   const killed = await blobHarness({ segments: tinySegments });
   const blobs = Array.from({ length: 12 }, () => blobOf(10_000));
   for (const blob of blobs) await killed.store.store([blob]);
-  const removed = blobs.splice(3, 2).map(({ facts }) => facts.blobId);
+  const removed = blobs.splice(3, 2).map(({ info }) => info.blobId);
   await killed.store.remove(removed);
   const { path: dataDir, remove } = await temporaryFolder();
   await cp(killed.dataDir, dataDir, { recursive: true });
@@ -62,7 +62,7 @@ test("Segments: what a killed node has left is read, and found by a new index, t
   for (const isIndexNew of [false, true]) {
     if (isIndexNew) await rm(join(dataDir, "segment-index"), { recursive: true });
     const store = await harness.reopen();
-    for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
     // That they were removed only the index knew: now the catalog is asked.
     if (isIndexNew) assert.equal((await store.list(undefined, 100)).length, blobs.length + removed.length);
     else for (const blobId of removed) await rejectsWith("blob-not-found", store.open(blobId));
@@ -77,16 +77,16 @@ test("Segments: where an earlier release has noted what was removed, the blobs a
   const salt = Buffer.alloc(16, 7);
   const blobs = [blobOf(1000), blobOf(100_000)];
   const parts = [encodeSegmentHeader(1, salt)];
-  for (const { facts, bytes } of blobs) {
-    const record = Buffer.alloc(blobRecordBytes(facts.sizeBytes));
-    writeRecord(record, { ...facts, staged: staged(1) }, bytes, spotOf(salt, lengthOf(parts)));
+  for (const { info, bytes } of blobs) {
+    const record = Buffer.alloc(blobRecordBytes(info.sizeBytes));
+    writeRecord(record, { ...info, staged: staged(1) }, bytes, recordLocation(salt, lengthOf(parts)));
     parts.push(record);
-    if (parts.length === 2) parts.push(removalOf(facts.blobId, salt, lengthOf(parts)));
+    if (parts.length === 2) parts.push(removalOf(info.blobId, salt, lengthOf(parts)));
   }
   await mkdir(join(dataDir, "segments"));
   await writeFile(join(dataDir, "segments", "00000001"), Buffer.concat(parts));
   const harness = await blobHarness({ dataDir, segments: tinySegments });
-  for (const { facts, bytes } of blobs) assert.ok((await readBack(harness.store, facts.blobId)).equals(bytes));
+  for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   await harness.close();
   await remove();
 });
@@ -111,7 +111,7 @@ test("Segments: one is sealed, durably, before starts do not look at it any more
   const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
   const disk = spyDisk(machine.boot());
   await disk.makeDirectory("/data");
-  await syncPathTo(disk, "/data");
+  await syncAncestors(disk, "/data");
   const harness = await blobHarness({ disk, dataDir: "/data", segments: tinySegments });
   const areSealed: boolean[] = [];
   disk.before = ({ operation, path }) => {
@@ -141,7 +141,7 @@ test("Segments: the index is made anew from what each segment says at its end, a
       .filter(({ operation, path: read }) => operation === "read" && read.startsWith(folder))
       .reduce((sum, { bytes }) => sum + bytes, 0);
     assert.equal(readBytes < 60_000, damaged === undefined, `${readBytes} bytes were read`);
-    for (const blob of blobs) assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+    for (const blob of blobs) assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
     await store.counted;
     await store.close();
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headerBytes } from "../../../node/storage/blobs/format.ts";
 import { firstRecordAt } from "../../../node/storage/blobs/segment-format.ts";
-import { syncPathTo } from "../../../node/storage/directories.ts";
+import { syncAncestors } from "../../../node/storage/directories.ts";
 import { seeded } from "../../raft/support.ts";
 import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
@@ -35,7 +35,7 @@ test("Segments: where their folder was taken away, what is stored afterwards out
     const opened = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");
-      await syncPathTo(disk, "/data");
+      await syncAncestors(disk, "/data");
       return { disk, harness: await blobHarness({ segments: tinySegments, disk, dataDir: "/data" }) };
     };
     const { disk, harness } = await opened();
@@ -45,7 +45,7 @@ test("Segments: where their folder was taken away, what is stored afterwards out
     const blob = blobOf(10_000);
     await (await opened()).harness.store.store([blob]);
     machine.crash("power-cut");
-    assert.ok((await readBack((await opened()).harness.store, blob.facts.blobId)).equals(blob.bytes));
+    assert.ok((await readBack((await opened()).harness.store, blob.info.blobId)).equals(blob.bytes));
     machine.crash("kill");
   }
 });
@@ -73,7 +73,7 @@ test("Segments: a record that is read wrong once at the start after a kill is no
   const store = await opened(disk);
 
   assert.equal(disk.read, read);
-  for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+  for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
   machine.crash("kill");
 });
 
@@ -86,7 +86,7 @@ onEachDisk((newPlace) => {
     const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
     for (const blob of blobs) await harness.store.store([blob]);
     const bad = blobs[2]!;
-    const { offsetBytes } = await harness.whereLies(bad.facts.blobId);
+    const { offsetBytes } = await harness.whereLies(bad.info.blobId);
     breakPage(disk, "00000001", Math.ceil(offsetBytes / pageBytes) * pageBytes);
     // As after a power cut that took the rows: nothing but the segment says where they are.
     disk.before = async ({ operation, path }) => {
@@ -95,9 +95,9 @@ onEachDisk((newPlace) => {
     const store = await harness.reopen();
     await store.counted;
 
-    for (const { facts, bytes } of blobs.filter((blob) => blob !== bad))
-      assert.ok((await readBack(store, facts.blobId)).equals(bytes));
-    await rejectsWith("storage-unreadable", store.open(bad.facts.blobId));
+    for (const { info, bytes } of blobs.filter((blob) => blob !== bad))
+      assert.ok((await readBack(store, info.blobId)).equals(bytes));
+    await rejectsWith("storage-unreadable", store.open(bad.info.blobId));
     await harness.close();
   });
 
@@ -115,7 +115,7 @@ onEachDisk((newPlace) => {
     const store = await harness.reopen();
     await store.counted;
 
-    for (const { facts, bytes } of blobs) assert.ok((await readBack(store, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
     await harness.close();
   });
 });

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { BlobId, Staged } from "../../../node/base/ids.ts";
-import type { Pace } from "../../../node/base/spare-time.ts";
+import type { Throttle } from "../../../node/base/spare-time.ts";
 import { fileBytes, headerBytes } from "../../../node/storage/blobs/format.ts";
-import { syncPathTo } from "../../../node/storage/directories.ts";
+import { syncAncestors } from "../../../node/storage/directories.ts";
 import type { StorageDisk } from "../../../node/storage/disk.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
@@ -47,11 +47,11 @@ test("Segments: the room of removed blobs comes back, and what is left is as it 
   const before = await segmentBytes(harness);
   assert.ok(before > stored * sizeBytes);
   const kept = blobs.filter((_, at) => at % 10 === 0);
-  await store.remove(blobs.filter((_, at) => at % 10 !== 0).map(({ facts }) => facts.blobId));
+  await store.remove(blobs.filter((_, at) => at % 10 !== 0).map(({ info }) => info.blobId));
   const limit = before / 4;
   await until(async () => (await segmentBytes(harness)) < limit);
   const check = async (now: BlobStore) => {
-    for (const { facts, bytes } of kept) assert.ok((await readBack(now, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of kept) assert.ok((await readBack(now, info.blobId)).equals(bytes));
     const listed = await now.list(undefined, 1000);
     assert.equal(listed.length, kept.length);
     for (const blob of listed) assert.ok(staged.has(blob.staged));
@@ -69,10 +69,10 @@ test("Segments: a blob whose bytes are damaged is still known as damaged after i
   await storeAll(store, blobs);
   const [rotten, ...others] = blobs;
   assert.ok(rotten !== undefined);
-  const { blobId } = rotten.facts;
+  const { blobId } = rotten.info;
   await harness.damage(blobId, "bytes");
   const first = join(harness.dataDir, "segments", "00000001");
-  await store.remove(others.map(({ facts }) => facts.blobId));
+  await store.remove(others.map(({ info }) => info.blobId));
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
   await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
   await harness.close();
@@ -100,12 +100,12 @@ test("Segments: a record that is read wrong once while it is moved stays as it w
   await storeAll(store, blobs);
   const [kept, ...others] = blobs;
   errs = true;
-  await store.remove(others.map(({ facts }) => facts.blobId));
+  await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
   errs = false;
   assert.ok(readBefore.size > 0);
-  assert.ok((await readBack(store, kept!.facts.blobId)).equals(kept!.bytes));
+  assert.ok((await readBack(store, kept!.info.blobId)).equals(kept!.bytes));
   await harness.close();
 });
 
@@ -115,7 +115,7 @@ test("Segments: a row of the index that is read wrong once while the blobs are c
   const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
   for (const blob of blobs) await harness.store.store([blob]);
   const [kept, ...others] = blobs as [TestBlob, ...TestBlob[]];
-  const id = Buffer.from(kept.facts.blobId.replaceAll("-", ""), "hex");
+  const id = Buffer.from(kept.info.blobId.replaceAll("-", ""), "hex");
   let hasErred = false;
   disk.snapshots = (level) => ({
     first: async (range, limit) =>
@@ -128,10 +128,10 @@ test("Segments: a row of the index that is read wrong once while the blobs are c
   const store = await harness.reopen();
   await store.counted;
   assert.ok(hasErred);
-  await store.remove(others.map(({ facts }) => facts.blobId));
+  await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
-  assert.ok((await readBack(store, kept.facts.blobId)).equals(kept.bytes));
+  assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes));
   await harness.close();
 });
 
@@ -143,11 +143,11 @@ test("Segments: a blob whose header alone is damaged is whole again after it was
   const [staged] = await storeAll(store, blobs);
   const [hurt, ...others] = blobs;
   assert.ok(hurt !== undefined);
-  const { blobId } = hurt.facts;
+  const { blobId } = hurt.info;
   await harness.damage(blobId, "header");
   await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
   const first = join(harness.dataDir, "segments", "00000001");
-  await store.remove(others.map(({ facts }) => facts.blobId));
+  await store.remove(others.map(({ info }) => info.blobId));
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
   assert.ok((await readBack(store, blobId)).equals(hurt.bytes));
   assert.deepEqual(
@@ -169,9 +169,9 @@ test("Segments: where the later of two records of a blob has rotted, the former 
     others.push(...filling);
   }
   await store.store([blobOf(sizeBytes)]);
-  const { blobId } = twice.facts;
+  const { blobId } = twice.info;
   await harness.damage(blobId, "bytes");
-  await store.remove(others.map((other) => other.facts.blobId));
+  await store.remove(others.map((other) => other.info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
   assert.ok((await readBack(store, blobId)).equals(twice.bytes));
@@ -184,7 +184,7 @@ test("Segments: a removed blob that counts again stays once it is relied on, tho
   const { store } = harness;
   await harness.counted();
   const twice = blobOf(sizeBytes);
-  const { blobId } = twice.facts;
+  const { blobId } = twice.info;
   const others: BlobId[][] = [];
   // Three segments: it lies in the first two, and each time the next one says that it was removed.
   for (const isStored of [true, true, false]) {
@@ -193,7 +193,7 @@ test("Segments: a removed blob that counts again stays once it is relied on, tho
     await store.remove([blobId]);
     if (isStored) await store.store([twice]);
     for (const blob of filling.slice(1)) await store.store([blob]);
-    others.push(filling.map((blob) => blob.facts.blobId));
+    others.push(filling.map((blob) => blob.info.blobId));
   }
   await store.store([blobOf(sizeBytes)]);
   const isGone = async (segment: string) =>
@@ -203,7 +203,7 @@ test("Segments: a removed blob that counts again stays once it is relied on, tho
   await until(() => isGone("00000001"));
   await store.remove(second.slice(0, 8));
   await until(async () => (await store.list(undefined, 100)).some((blob) => blob.blobId === blobId));
-  await store.settled(blobId);
+  await store.ensureDurable(blobId);
   await store.remove(third.slice(0, 8));
   await until(() => isGone("00000003"));
   assert.ok((await readBack(store, blobId)).equals(twice.bytes));
@@ -212,14 +212,14 @@ test("Segments: a removed blob that counts again stays once it is relied on, tho
 });
 
 test("Segments: nothing is moved where the disk has no room for it, and dead segments go all the same", async () => {
-  const disk = { ...systemDisk, room: async () => ({ freeBytes: 0, totalBytes: 1 }) };
-  const harness = await blobHarness({ segments: { ...tinySegments, rewriteRoomBytes: 1 }, disk });
+  const disk = { ...systemDisk, space: async () => ({ freeBytes: 0, totalBytes: 1 }) };
+  const harness = await blobHarness({ segments: { ...tinySegments, compactionReserveBytes: 1 }, disk });
   const { store } = harness;
   await harness.counted();
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
-  await store.remove(blobs.slice(1).map(({ facts }) => facts.blobId));
+  await store.remove(blobs.slice(1).map(({ info }) => info.blobId));
   await until(async () => (await segmentBytes(harness)) < before / 2);
   assert.ok((await systemDisk.names(join(harness.dataDir, "segments"))).includes("00000001"));
   await harness.close();
@@ -233,13 +233,13 @@ test("Segments: where room is scarce, those go too of which most is needed, and 
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
   const isKept = (_: TestBlob, at: number) => at % 4 !== 0;
-  await store.remove(blobs.filter((blob, at) => !isKept(blob, at)).map(({ facts }) => facts.blobId));
+  await store.remove(blobs.filter((blob, at) => !isKept(blob, at)).map(({ info }) => info.blobId));
   const limit = 0.85 * before;
   assert.ok((await segmentBytes(harness)) > limit, "as a rule it is not worth it");
-  store.makeRoom(Number.MAX_SAFE_INTEGER);
+  store.reclaimSpace(Number.MAX_SAFE_INTEGER);
   await until(async () => (await segmentBytes(harness)) < limit);
   const check = async (now: BlobStore) => {
-    for (const { facts, bytes } of blobs.filter(isKept)) assert.ok((await readBack(now, facts.blobId)).equals(bytes));
+    for (const { info, bytes } of blobs.filter(isKept)) assert.ok((await readBack(now, info.blobId)).equals(bytes));
   };
   await check(store);
   await check(await harness.reopen());
@@ -249,7 +249,7 @@ test("Segments: where room is scarce, those go too of which most is needed, and 
 test("Segments: on a volume of their own, it is that one's room that is looked at and given back", async () => {
   const disk = {
     ...systemDisk,
-    room: async (path: string) => {
+    space: async (path: string) => {
       const totalBytes = Number.MAX_SAFE_INTEGER;
       return { freeBytes: path.endsWith("/segments") ? 500_000 : totalBytes, totalBytes };
     },
@@ -260,8 +260,8 @@ test("Segments: on a volume of their own, it is that one's room that is looked a
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
-  await store.remove(blobs.filter((_, at) => at % 4 === 0).map(({ facts }) => facts.blobId));
-  store.makeRoom(1_000_000);
+  await store.remove(blobs.filter((_, at) => at % 4 === 0).map(({ info }) => info.blobId));
+  store.reclaimSpace(1_000_000);
   await until(async () => (await segmentBytes(harness)) < 0.85 * before);
   await harness.close();
 });
@@ -272,15 +272,15 @@ test("Segments: where it cannot be told how much room there is, none is made, an
   const { store } = harness;
   await harness.counted();
   const asked = Promise.withResolvers<void>();
-  disk.room = async () => {
+  disk.space = async () => {
     asked.resolve();
     throw systemError("EIO");
   };
-  store.makeRoom(Number.MAX_SAFE_INTEGER);
+  store.reclaimSpace(Number.MAX_SAFE_INTEGER);
   await asked.promise;
   const blob = blobOf(sizeBytes);
   await store.store([blob]);
-  assert.ok((await readBack(store, blob.facts.blobId)).equals(blob.bytes));
+  assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
   await harness.close();
 });
 
@@ -293,14 +293,14 @@ test("Segments: what is removed while room is being made is given back too, thou
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
   const [asked, told] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  disk.room = async () => {
+  disk.space = async () => {
     asked.resolve();
     await told.promise;
     return { freeBytes: Number.MAX_SAFE_INTEGER, totalBytes: Number.MAX_SAFE_INTEGER };
   };
-  store.makeRoom(1);
+  store.reclaimSpace(1);
   await asked.promise;
-  await store.remove(blobs.map(({ facts }) => facts.blobId));
+  await store.remove(blobs.map(({ info }) => info.blobId));
   told.resolve();
   await until(async () => (await segmentBytes(harness)) < before / 2);
   await harness.close();
@@ -309,7 +309,7 @@ test("Segments: what is removed while room is being made is given back too, thou
 test("Segments: one that is being begun is not taken for an empty one when the count of what was there ends meanwhile", async () => {
   const disk = spyDisk();
   const counting = Promise.withResolvers<void>();
-  const pace: Pace = { piece: (_, work) => counting.promise.then(work) };
+  const pace: Throttle = { run: (_, work) => counting.promise.then(work) };
   const harness = await blobHarness({ segments: tinySegments, disk, pace });
   const blob = blobOf(sizeBytes);
   disk.before = async ({ operation, path }) => {
@@ -321,7 +321,7 @@ test("Segments: one that is being begun is not taken for an empty one when the c
   };
   await harness.store.store([blob]);
 
-  assert.ok((await readBack(harness.store, blob.facts.blobId)).equals(blob.bytes));
+  assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   await harness.close();
 });
 
@@ -331,7 +331,7 @@ test("Segments: what was removed stays so after a power cut, also where the segm
     const opened = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");
-      await syncPathTo(disk, "/data");
+      await syncAncestors(disk, "/data");
       return await blobHarness({ segments: tinySegments, disk, dataDir: "/data" });
     };
     const { store, counted } = await opened();
@@ -339,7 +339,7 @@ test("Segments: what was removed stays so after a power cut, also where the segm
     const [full, passing] = [15, 5].map((count) => Array.from({ length: count }, () => blobOf(sizeBytes)));
     await storeAll(store, full!);
     await storeAll(store, passing!);
-    const removed = [full![0]!, ...passing!].map(({ facts }) => facts.blobId);
+    const removed = [full![0]!, ...passing!].map(({ info }) => info.blobId);
     await store.remove(removed);
     await until(async () => machine.filesIn("/data/segments").length === 1);
     machine.crash("power-cut");

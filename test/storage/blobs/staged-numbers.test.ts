@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StagedNumbers } from "../../../node/storage/blobs/staged-numbers.ts";
+import { StagingSequence } from "../../../node/storage/blobs/staged-numbers.ts";
 import { FailStop } from "../../../node/storage/fail-stop.ts";
 import { layoutOf } from "../../../node/storage/layout.ts";
 import { spyDisk, systemError } from "../spy-disk.ts";
@@ -11,12 +11,12 @@ onEachDisk((newPlace) => {
     const { path, disk } = await newPlace();
     await disk.makeDirectory(path);
     const open = (boots: number) =>
-      StagedNumbers.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots });
+      StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots });
     // The last that a release without the file could start, and some that it could not.
     let last = 262_143 * 2 ** 35;
     for (let boots = 262_144; boots < 262_244; boots += 1) {
       const numbers = await open(boots);
-      await numbers.ready();
+      await numbers.reserve();
       const next = numbers.next();
       assert.ok(next > last, `${next} after ${last}`);
       last = next;
@@ -30,9 +30,9 @@ onEachDisk((newPlace) => {
     const { path, disk } = await newPlace();
     await disk.makeDirectory(path);
     const layout = layoutOf(path);
-    const open = (boots: number) => StagedNumbers.open({ layout, disk, failStop: new FailStop(), boots });
+    const open = (boots: number) => StagingSequence.open({ layout, disk, failStop: new FailStop(), boots });
     const numbers = await open(7);
-    await numbers.ready();
+    await numbers.reserve();
     const given = numbers.next();
     await numbers.close();
     await disk.unlink(layout.staged);
@@ -46,10 +46,10 @@ onEachDisk((newPlace) => {
     disk.before = ({ operation }) => {
       if (operation === "create") throw systemError("ENOSPC");
     };
-    const numbers = await StagedNumbers.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
-    await assert.rejects(numbers.ready(), { code: "not-enough-space" });
+    const numbers = await StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
+    await assert.rejects(numbers.reserve(), { code: "not-enough-space" });
     disk.before = () => undefined;
-    await numbers.ready();
+    await numbers.reserve();
     assert.ok(numbers.next() > 0);
   });
 });

@@ -18,7 +18,7 @@ for (const code of ["EIO", "EUCLEAN", "EACCES"])
       const harness = await blobHarness({ disk, onFatal: (error) => fatal.push(error) });
       const bad = blobOf(sizeBytes);
       await harness.store.store([bad]);
-      const { path: badPath } = await harness.whereLies(bad.facts.blobId);
+      const { path: badPath } = await harness.whereLies(bad.info.blobId);
       const { sizeAt } = disk;
       disk.sizeAt = (path) => (path === badPath ? Promise.reject(systemError(code)) : sizeAt(path));
       disk.before = ({ operation, path }) => {
@@ -29,12 +29,12 @@ for (const code of ["EIO", "EUCLEAN", "EACCES"])
         await store.counted;
         const other = blobOf(sizeBytes);
         await store.store([other]);
-        assert.ok((await readBack(store, other.facts.blobId)).equals(other.bytes));
-        await assert.rejects(store.open(bad.facts.blobId), { code: "storage-unreadable" });
+        assert.ok((await readBack(store, other.info.blobId)).equals(other.bytes));
+        await assert.rejects(store.open(bad.info.blobId), { code: "storage-unreadable" });
       }
       disk.sizeAt = sizeAt;
       disk.before = () => undefined;
-      assert.ok((await readBack(await harness.reopen(), bad.facts.blobId)).equals(bad.bytes));
+      assert.ok((await readBack(await harness.reopen(), bad.info.blobId)).equals(bad.bytes));
       assert.deepEqual(fatal, []);
       await harness.close();
     });
@@ -44,7 +44,7 @@ test("Blobs: who stores and removes does not wait until a folder is counted, and
   const harness = await blobHarness({ disk, segments: onlyFiles });
   const onShelf = (sizeBytes: number) => {
     const blob = blobOf(sizeBytes);
-    return { ...blob, facts: { ...blob.facts, blobId: `ab${blob.facts.blobId.slice(2)}` as BlobId } };
+    return { ...blob, info: { ...blob.info, blobId: `ab${blob.info.blobId.slice(2)}` as BlobId } };
   };
   const blobs = [10, 20, 30, 40, 50].map(onShelf);
   await harness.store.store(blobs);
@@ -62,7 +62,7 @@ test("Blobs: who stores and removes does not wait until a folder is counted, and
   const store = await harness.reopen();
   await asked.promise;
   isCounting = false;
-  await store.remove(blobs.slice(0, 2).map(({ facts }) => facts.blobId));
+  await store.remove(blobs.slice(0, 2).map(({ info }) => info.blobId));
   await store.store([onShelf(1000), blobs[4]!]);
   assert.equal(store.isCounted, false);
   told.resolve();

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { newBlobId, newClientId, newUploadId, parseNodeId } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/logger.ts";
 import { parseFileName } from "../../../node/catalog/names.ts";
-import { syncPathTo } from "../../../node/storage/directories.ts";
+import { syncAncestors } from "../../../node/storage/directories.ts";
 import type { StorageDisk } from "../../../node/storage/disk.ts";
 import { layoutOf } from "../../../node/storage/layout.ts";
-import { UploadFiles } from "../../../node/storage/uploads/upload-files.ts";
+import { UploadStore } from "../../../node/storage/uploads/upload-files.ts";
 import type { UploadRecord } from "../../../node/storage/uploads/upload-record.ts";
 import { seeded } from "../../raft/support.ts";
 import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
@@ -35,13 +35,13 @@ const begun: UploadRecord = {
   blobIds: [],
 };
 
-async function openFiles(dataDir: string, disk: StorageDisk): Promise<UploadFiles> {
+async function openFiles(dataDir: string, disk: StorageDisk): Promise<UploadStore> {
   await disk.makeDirectory(dataDir);
-  await syncPathTo(disk, dataDir);
-  return UploadFiles.open({ dataDir, disk, logger: silentLogger, noteEveryBytes: 20_000 });
+  await syncAncestors(disk, dataDir);
+  return UploadStore.open({ dataDir, disk, logger: silentLogger, checkpointEveryBytes: 20_000 });
 }
 
-async function readAll(files: UploadFiles): Promise<Buffer> {
+async function readAll(files: UploadStore): Promise<Buffer> {
   await using file = await files.open(uploadId);
   assert.ok(file !== undefined, "the upload is gone");
   const chunks: Uint8Array[] = [];
@@ -60,7 +60,7 @@ onEachDisk((newPlace) => {
       assert.deepEqual(file?.record, begun);
       await file.write(Buffer.from("kept, "));
       await file.write(Buffer.from("too"));
-      await file.keep({ touchedAt: 7, blobIds });
+      await file.commit({ touchedAt: 7, blobIds });
       await file.write(Buffer.from(" and this not"));
     }
     const [found] = await (await openFiles(path, disk)).list();
@@ -76,11 +76,11 @@ onEachDisk((newPlace) => {
     {
       await using file = await files.open(uploadId);
       await file?.write(Buffer.from("ab"));
-      await file?.keep({ touchedAt: 7 });
+      await file?.commit({ touchedAt: 7 });
       await file?.write(Buffer.from("wrong"));
-      await file?.forget();
+      await file?.rollBack();
       await file?.write(Buffer.from("cd"));
-      await file?.keep({ touchedAt: 8 });
+      await file?.commit({ touchedAt: 8 });
     }
     assert.equal(String(await readAll(files)), "abcd");
   });
@@ -92,7 +92,7 @@ onEachDisk((newPlace) => {
     {
       await using file = await files.open(uploadId);
       await file?.write(Buffer.alloc(3_000_000, "x"));
-      await file?.keep({ touchedAt: 7 });
+      await file?.commit({ touchedAt: 7 });
     }
     const upload = `${layoutOf(path).uploads}/${uploadId}`;
     await flipByte(disk, upload, contentFrom + 1_500_000);
@@ -154,7 +154,7 @@ test("Uploads on disk: a failed sync ends all writing, also one that was not awa
   {
     await using file = await files.open(uploadId);
     await file?.write(Buffer.alloc(30_000));
-    await file?.keep({ touchedAt: 7 });
+    await file?.commit({ touchedAt: 7 });
   }
   disk.before = ({ operation, bytes }) => {
     if (operation === "read" && bytes < contentFrom) throw systemError("EIO");
@@ -165,7 +165,7 @@ test("Uploads on disk: a failed sync ends all writing, also one that was not awa
     if (operation === "sync-file") throw systemError("EIO");
   };
   await file?.write(Buffer.alloc(30_000));
-  await file?.noteNowAndThen();
+  await file?.checkpointIfDue();
   await file?.[Symbol.asyncDispose]();
   disk.before = () => undefined;
   await assert.rejects(files.put(uploadId, begun), { code: "storage-failed" });
@@ -205,9 +205,9 @@ test("Uploads on disk: whenever the power is cut, what was told to be kept is th
         const chunk = content.subarray(at, at + 1 + Math.floor(random() * 9000));
         await file.write(chunk);
         at += chunk.length;
-        if (random() < 0.2) await file.noteNowAndThen();
+        if (random() < 0.2) await file.checkpointIfDue();
         if (random() >= 0.1) continue;
-        await file.keep({ touchedAt: at });
+        await file.commit({ touchedAt: at });
         told = at;
       }
     };

@@ -14,7 +14,7 @@ export interface Operation {
   readonly security: readonly Readonly<Record<string, unknown>>[];
   readonly parameters?: readonly Parameter[];
   readonly requestBody?: { readonly content: Content };
-  readonly responses: Readonly<Record<string, Answer>>;
+  readonly responses: Readonly<Record<string, ResponseSpec>>;
 }
 
 export interface Parameter {
@@ -24,7 +24,7 @@ export interface Parameter {
   readonly schema: Schema;
 }
 
-export interface Answer {
+export interface ResponseSpec {
   readonly description: string;
   readonly headers?: Readonly<Record<string, { readonly schema: Schema }>>;
   readonly content?: Content;

@@ -1,5 +1,5 @@
-import { escapeHtml, pageOf } from "../plain-page.ts";
-import type { Answer, ApiDocument, Content, Operation, Parameter, Schema } from "./api-document.ts";
+import { escapeHtml, pageLayout } from "../plain-page.ts";
+import type { ApiDocument, Content, Operation, Parameter, ResponseSpec, Schema } from "./api-document.ts";
 
 /** One method of one path. */
 interface Entry {
@@ -20,27 +20,27 @@ export function docsPage(document: ApiDocument): string {
   }));
   const schemas = Object.entries(document.components.schemas);
   const contents = [
-    ...groups.map(({ id, name, entries: some }) => group(id, name) + some.map(entryLink).join("")),
-    group("schemas", "Schemas") + schemas.map(([name]) => `<a href="#${name}">${name}</a>`).join(""),
+    ...groups.map(({ id, name, entries: groupEntries }) => groupLink(id, name) + groupEntries.map(entryLink).join("")),
+    groupLink("schemas", "Schemas") + schemas.map(([name]) => `<a href="#${name}">${name}</a>`).join(""),
   ];
   const reference = [
     ...groups.map(
-      ({ id, name, description, entries: some }) =>
-        `<section><h2 id="${id}">${name}</h2><p>${prose(description)}</p>${some.map(entryOf).join("")}</section>`,
+      ({ id, name, description, entries: groupEntries }) =>
+        `<section><h2 id="${id}">${name}</h2><p>${renderText(description)}</p>${groupEntries.map(renderEntry).join("")}</section>`,
     ),
     `<section><h2 id="schemas">Schemas</h2>${schemas
       .map(
         ([name, schema]) =>
           `<section class="entry" id="${name}"><h3><a href="#${name}"><code>${name}</code></a></h3>${
-            schema.description === undefined ? "" : `<p>${prose(schema.description)}</p>`
+            schema.description === undefined ? "" : `<p>${renderText(schema.description)}</p>`
           }${valuesTable(membersOf(schema))}</section>`,
       )
       .join("")}</section>`,
   ];
-  return pageOf(
+  return pageLayout(
     "API",
     `<div class="docs"><nav class="contents" aria-label="Contents">${contents.join("")}</nav>
-<main class="reference"><h1>The API of this node</h1><p>${prose(document.info.description ?? "")}</p>${firstSteps}${reference.join("\n")}</main></div>`,
+<main class="reference"><h1>The API of this node</h1><p>${renderText(document.info.description ?? "")}</p>${firstSteps}${reference.join("\n")}</main></div>`,
   );
 }
 
@@ -50,7 +50,7 @@ curl -u $CLIENT:$SECRET -T cat.jpg -H 'Deposito-Replicas: 2' $NODE/v1/files/phot
 curl -u $CLIENT:$SECRET $NODE/v1/files/photos/cat.jpg -o cat-again.jpg</pre>
 <p>Whatever cannot be done is answered with a <a href="#Problem">problem document</a>, whose <code>type</code> is <a href="/problems">a page that says what to do</a>. Programs read all of this at <a href="/openapi.json"><code>/openapi.json</code></a>.</p>`;
 
-function group(id: string, name: string): string {
+function groupLink(id: string, name: string): string {
   return `<a class="group" href="#${id}">${name}</a>`;
 }
 
@@ -58,54 +58,58 @@ function entryLink({ method, path, operation }: Entry): string {
   return `<a href="#${operation.operationId}"><code>${method} ${escapeHtml(path)}</code></a>`;
 }
 
-function entryOf({ method, path, operation }: Entry): string {
+function renderEntry({ method, path, operation }: Entry): string {
   const { operationId, summary, security, parameters = [], requestBody, responses } = operation;
-  const answers = Object.entries(responses);
-  const isRefusal = ([, { description }]: (typeof answers)[number]) => problemCode.test(description);
+  const responseEntries = Object.entries(responses);
+  const isProblem = ([, { description }]: (typeof responseEntries)[number]) => problemCode.test(description);
   return `<section class="entry" id="${operationId}">
 <h3><a href="#${operationId}"><code><span class="method">${method}</span>${escapeHtml(path)}</code></a></h3>
-<p>${prose(summary)}. <span class="dim">${whoMay(security)}</span></p>
-${["path", "query", "header"].map((place) => parametersIn(place, parameters)).join("")}
-${requestBody === undefined ? "" : `<h4>Body</h4><p>${contentOf(requestBody.content)}</p>`}
-<h4>Answers</h4><dl>${answers
-    .filter((answer) => !isRefusal(answer))
-    .map(([status, answer]) => `<dt>${status}</dt><dd>${answerOf(answer)}</dd>`)
+<p>${renderText(summary)}. <span class="dim">${describeAccess(security)}</span></p>
+${["path", "query", "header"].map((location) => renderParameters(location, parameters)).join("")}
+${requestBody === undefined ? "" : `<h4>Body</h4><p>${renderContent(requestBody.content)}</p>`}
+<h4>Answers</h4><dl>${responseEntries
+    .filter((response) => !isProblem(response))
+    .map(([status, response]) => `<dt>${status}</dt><dd>${renderResponse(response)}</dd>`)
     .join("")}</dl>
-<p class="refusals">${answers.filter(isRefusal).map(refusalsOf).join("")}</p>
+<p class="refusals">${responseEntries.filter(isProblem).map(renderProblemLinks).join("")}</p>
 </section>`;
 }
 
 /** Begins the description of an answer that is a problem document, or to `HEAD` would be one. */
 const problemCode = /^`[a-z-]+`: /;
 
-function whoMay(security: Operation["security"]): string {
-  const who = security.flatMap((scheme) => Object.keys(scheme)).map((name) => `${name}s`);
-  return who.length === 0 ? "For everybody." : `For ${who.join(" and ")}.`;
+function describeAccess(security: Operation["security"]): string {
+  const roles = security.flatMap((scheme) => Object.keys(scheme)).map((name) => `${name}s`);
+  return roles.length === 0 ? "For everybody." : `For ${roles.join(" and ")}.`;
 }
 
-const places: Readonly<Record<string, string>> = { path: "In the path", query: "Query", header: "Header fields" };
+const locationTitles: Readonly<Record<string, string>> = {
+  path: "In the path",
+  query: "Query",
+  header: "Header fields",
+};
 
-function parametersIn(place: string, parameters: readonly Parameter[]): string {
-  const some = parameters.filter((parameter) => parameter.in === place);
-  if (some.length === 0) return "";
-  const rows = some.map(({ name, schema, required }) => ({ name, schema, isRequired: required === true }));
-  return `<h4>${places[place]}</h4>${valuesTable(rows)}`;
+function renderParameters(location: string, parameters: readonly Parameter[]): string {
+  const matching = parameters.filter((parameter) => parameter.in === location);
+  if (matching.length === 0) return "";
+  const rows = matching.map(({ name, schema, required }) => ({ name, schema, isRequired: required === true }));
+  return `<h4>${locationTitles[location]}</h4>${valuesTable(rows)}`;
 }
 
-function contentOf(content: Content): string {
+function renderContent(content: Content): string {
   return Object.entries(content)
-    .map(([type, { schema }]) => `${typeOf(schema)} <span class="dim">as</span> <code>${escapeHtml(type)}</code>`)
+    .map(([type, { schema }]) => `${renderType(schema)} <span class="dim">as</span> <code>${escapeHtml(type)}</code>`)
     .join("<br>");
 }
 
-function answerOf({ description, content, headers = {} }: Answer): string {
+function renderResponse({ description, content, headers = {} }: ResponseSpec): string {
   const fields = Object.entries(headers).map(([name, { schema }]) => ({ name, schema, isRequired: true }));
-  const body = content === undefined ? "" : `<br>${contentOf(content)}`;
-  return `${prose(description)}${body}${valuesTable(fields)}`;
+  const body = content === undefined ? "" : `<br>${renderContent(content)}`;
+  return `${renderText(description)}${body}${valuesTable(fields)}`;
 }
 
 /** The problems that share a status; each has a page of its own, which says more. */
-function refusalsOf([status, { description }]: readonly [string, Answer]): string {
+function renderProblemLinks([status, { description }]: readonly [string, ResponseSpec]): string {
   return Array.from(
     description.matchAll(/^`([a-z-]+)`/gm),
     ([, code]) => `<a href="/problems/${code}">${status} ${code}</a> `,
@@ -120,7 +124,7 @@ interface Row {
 }
 
 /** Text in which backticks mark what is code. */
-export function prose(text: string): string {
+export function renderText(text: string): string {
   return escapeHtml(text).replaceAll(/`([^`]+)`/g, "<code>$1</code>");
 }
 
@@ -129,7 +133,7 @@ export function valuesTable(rows: readonly Row[]): string {
   if (rows.length === 0) return "";
   const lines = rows.map(
     ({ name, schema, isRequired }) =>
-      `<tr><td><code>${escapeHtml(name)}</code></td><td>${typeOf(schema)}${isRequired ? "" : ' <span class="dim">optional</span>'}</td><td>${meaningOf(schema)}</td></tr>`,
+      `<tr><td><code>${escapeHtml(name)}</code></td><td>${renderType(schema)}${isRequired ? "" : ' <span class="dim">optional</span>'}</td><td>${renderDescription(schema)}</td></tr>`,
   );
   return `<table><thead><tr><th>Name</th><th>Type</th><th>Meaning</th></tr></thead><tbody>${lines.join("")}</tbody></table>`;
 }
@@ -146,29 +150,29 @@ export function membersOf(schema: Schema, path = ""): readonly Row[] {
 }
 
 /** The type in words, with a link where it has a name. */
-export function typeOf(schema: Schema): string {
+export function renderType(schema: Schema): string {
   const name = schema.$ref?.split("/").at(-1);
   if (name !== undefined) return `<a href="#${name}">${name}</a>`;
   if (schema.enum !== undefined) return schema.enum.map(literal).join(", ");
   if (schema.const !== undefined) return literal(schema.const);
   const types = [schema.type ?? "anything"].flat();
-  return types.map((type) => oneType(type, schema)).join(" or ");
+  return types.map((type) => renderSingleType(type, schema)).join(" or ");
 }
 
-function oneType(type: string, { items, format, minimum, maximum }: Schema): string {
-  if (type === "array") return items?.type === "object" ? "list of objects" : `list of ${typeOf(items ?? {})}`;
+function renderSingleType(type: string, { items, format, minimum, maximum }: Schema): string {
+  if (type === "array") return items?.type === "object" ? "list of objects" : `list of ${renderType(items ?? {})}`;
   if (type === "string") return format === "binary" ? "bytes" : escapeHtml(format ?? "text");
   if (type !== "integer" && type !== "number") return escapeHtml(type);
-  const words = type === "integer" ? "whole number" : "number";
+  const typeName = type === "integer" ? "whole number" : "number";
   const from = minimum === undefined || minimum === Number.MIN_SAFE_INTEGER ? "" : ` from ${minimum}`;
-  return `${words}${from}${maximum === undefined || maximum === Number.MAX_SAFE_INTEGER ? "" : ` to ${maximum}`}`;
+  return `${typeName}${from}${maximum === undefined || maximum === Number.MAX_SAFE_INTEGER ? "" : ` to ${maximum}`}`;
 }
 
-function meaningOf({ description, pattern, example, default: standard }: Schema): string {
+function renderDescription({ description, pattern, example, default: defaultValue }: Schema): string {
   const parts = [
-    description === undefined ? "" : prose(description),
+    description === undefined ? "" : renderText(description),
     pattern === undefined ? "" : `Matches <code>${escapeHtml(pattern)}</code>`,
-    standard === undefined || standard === "" ? "" : `${literal(standard)} if left out`,
+    defaultValue === undefined || defaultValue === "" ? "" : `${literal(defaultValue)} if left out`,
     example === undefined ? "" : `<span class="dim">such as</span> ${literal(example)}`,
   ];
   return parts.filter((part) => part !== "").join("<br>");

@@ -1,5 +1,5 @@
 import { DepositoError } from "../../../base/errors.ts";
-import type { Result } from "../../../depot/many/types.ts";
+import type { ItemResult } from "../../../depot/many/types.ts";
 
 /** What was refused before the depot was asked. */
 export interface Refused {
@@ -7,7 +7,7 @@ export interface Refused {
 }
 
 /** What `parse` makes of an item, or why it is refused. */
-export function orRefused<Item>(parse: () => Item): Item | Refused {
+export function parseOrRefuse<Item>(parse: () => Item): Item | Refused {
   try {
     return parse();
   } catch (error) {
@@ -17,11 +17,11 @@ export function orRefused<Item>(parse: () => Item): Item | Refused {
 }
 
 /** Carries out what is not refused; there is one result for each item, in their order. */
-export async function amongRefused<Item extends object, Answer>(
+export async function runValidItems<Item extends object, Value>(
   items: readonly (Item | Refused)[],
-  act: (items: readonly Item[]) => Promise<readonly Result<Answer>[]>,
-): Promise<readonly Result<Answer>[]> {
-  const isRight = (item: Item | Refused): item is Item => !("refusal" in item);
-  const results = (await act(items.filter(isRight))).values();
-  return items.flatMap((item) => (isRight(item) ? (results.next().value ?? []) : item));
+  run: (items: readonly Item[]) => Promise<readonly ItemResult<Value>[]>,
+): Promise<readonly ItemResult<Value>[]> {
+  const isValid = (item: Item | Refused): item is Item => !("refusal" in item);
+  const results = (await run(items.filter(isValid))).values();
+  return items.flatMap((item) => (isValid(item) ? (results.next().value ?? []) : item));
 }

@@ -1,7 +1,7 @@
 import { signatureBytes } from "../../../../client/tar/other-formats.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { Exchange } from "../../exchange.ts";
-import { type StatedDigest, statedDigests, withDigests } from "../../headers/repr-digest.ts";
+import { type DeclaredDigest, declaredDigests, verifyDigests } from "../../headers/repr-digest.ts";
 import { compressionOf, decoderBytes, decompress } from "./decompress.ts";
 
 /** A digest of the whole body must be verified before the first file is deposited, so such a body is held in memory. */
@@ -19,12 +19,12 @@ const mediaTypes = [
  * Checks what the header fields state about an archive, and returns its digests.
  * @throws {DepositoError} `unsupported-media-type`, `invalid-header`
  */
-export function checkArchiveHeaders({ request }: Exchange): readonly StatedDigest[] {
+export function checkArchiveHeaders({ request }: Exchange): readonly DeclaredDigest[] {
   if (!/^(?:identity|(?:x-)?gzip|zstd)$/i.test(request.headers["content-encoding"] ?? "identity"))
     throw new DepositoError("unsupported-media-type", "Content-Encoding of an archive must be gzip or zstd");
   if (!request.is(mediaTypes))
     throw new DepositoError("unsupported-media-type", `send a tar archive, as Content-Type: ${tarMediaType}`);
-  const digests = statedDigests(request.headers);
+  const digests = declaredDigests(request.headers);
   if (digests.length > 0 && Number(request.headers["content-length"] ?? 0) > maxVerifiedBytes) throw tooLongToVerify();
   return digests;
 }
@@ -38,10 +38,10 @@ export function checkArchiveHeaders({ request }: Exchange): readonly StatedDiges
  * that these steps need.
  * @throws {DepositoError} `digest-mismatch` or `invalid-header` before the first byte; `invalid-body`
  */
-export async function* plainArchive(
+export async function* decodeArchive(
   exchange: Exchange,
   body: AsyncIterable<Uint8Array>,
-  digests: readonly StatedDigest[],
+  digests: readonly DeclaredDigest[],
   reserve: (sizeBytes: number) => Promise<void>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks = body[Symbol.asyncIterator]();
@@ -50,11 +50,11 @@ export async function* plainArchive(
     const compression = compressionOf(first);
     const hasDigests = digests.length > 0;
     await reserve((hasDigests ? maxVerifiedBytes : 0) + (compression === undefined ? 0 : decoderBytes[compression]));
-    const sent = rejoined(first, chunks);
-    const checked = hasDigests ? verified(sent, digests) : sent;
+    const sent = prependChunk(first, chunks);
+    const checked = hasDigests ? bufferAndVerify(sent, digests) : sent;
     for await (const chunk of compression === undefined ? checked : decompress(checked, compression)) {
       // The request's own pace does not cover bytes that come from memory or from a decoder.
-      if (hasDigests || compression !== undefined) await nextTurn(exchange);
+      if (hasDigests || compression !== undefined) await throttleOrAbort(exchange);
       yield chunk;
     }
   } finally {
@@ -72,28 +72,29 @@ async function firstBytes(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array
   return bytes;
 }
 
-async function* rejoined(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* prependChunk(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield first;
   yield* { [Symbol.asyncIterator]: () => rest };
 }
 
-async function* verified(
+async function* bufferAndVerify(
   body: AsyncIterable<Uint8Array>,
-  digests: readonly StatedDigest[],
+  digests: readonly DeclaredDigest[],
 ): AsyncGenerator<Uint8Array> {
   // One buffer, because a body of many tiny chunks would take many times its size.
-  const whole = Buffer.allocUnsafeSlow(maxVerifiedBytes);
+  const buffer = Buffer.allocUnsafeSlow(maxVerifiedBytes);
   let sizeBytes = 0;
-  for await (const chunk of withDigests(body, digests)) {
+  for await (const chunk of verifyDigests(body, digests)) {
     if (sizeBytes + chunk.length > maxVerifiedBytes) throw tooLongToVerify();
-    whole.set(chunk, sizeBytes);
+    buffer.set(chunk, sizeBytes);
     sizeBytes += chunk.length;
   }
-  for (let at = 0; at < sizeBytes; at += sliceBytes) yield whole.subarray(at, Math.min(at + sliceBytes, sizeBytes));
+  for (let offset = 0; offset < sizeBytes; offset += sliceBytes)
+    yield buffer.subarray(offset, Math.min(offset + sliceBytes, sizeBytes));
 }
 
-async function nextTurn({ pace, response }: Exchange): Promise<void> {
-  await pace.next();
+async function throttleOrAbort({ throttle, response }: Exchange): Promise<void> {
+  await throttle.next();
   if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected");
 }
 

@@ -2,7 +2,7 @@ import { paddingOf } from "../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../client/tar/write.ts";
 
 /** What an archive says of a file. */
-export interface ArchivedFacts {
+export interface ArchiveEntryInfo {
   readonly name: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
@@ -14,12 +14,12 @@ export interface ArchivedFacts {
 
 /** Writes what stands around the bytes of the files, which its caller sends. */
 export interface ArchiveWriter {
-  /** What comes before the bytes; `whole`: all of them, where they are at hand. */
-  begin(facts: ArchivedFacts, whole?: Uint8Array): Uint8Array;
+  /** What comes before the bytes; `content`: all of them, where they are at hand. */
+  startEntry(info: ArchiveEntryInfo, content?: Uint8Array): Uint8Array;
   /** What is sent for the next bytes. */
-  pass(bytes: Uint8Array): Iterable<Uint8Array>;
+  encodeChunk(bytes: Uint8Array): Iterable<Uint8Array>;
   /** What comes behind them. */
-  end(): Uint8Array;
+  endEntry(): Uint8Array;
   /** What comes behind the last file. */
   finish(): Iterable<Uint8Array>;
 }
@@ -27,16 +27,16 @@ export interface ArchiveWriter {
 export class TarWriter implements ArchiveWriter {
   #sizeBytes = 0;
 
-  begin(facts: ArchivedFacts): Uint8Array {
-    this.#sizeBytes = facts.sizeBytes;
-    return tarHead(facts);
+  startEntry(info: ArchiveEntryInfo): Uint8Array {
+    this.#sizeBytes = info.sizeBytes;
+    return tarHead(info);
   }
 
-  pass(bytes: Uint8Array): Iterable<Uint8Array> {
+  encodeChunk(bytes: Uint8Array): Iterable<Uint8Array> {
     return [bytes];
   }
 
-  end(): Uint8Array {
+  endEntry(): Uint8Array {
     return tarEnd.subarray(0, paddingOf(this.#sizeBytes));
   }
 

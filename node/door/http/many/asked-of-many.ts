@@ -1,15 +1,21 @@
 import type { Grant } from "../../../depot/grant.ts";
-import { ManyCommands } from "../../../depot/many/many-commands.ts";
-import type { AskedOfMany } from "../../../depot/many/types.ts";
-import { clientOf } from "../../asked.ts";
+import { BatchIdempotency } from "../../../depot/many/many-commands.ts";
+import type { BatchContext } from "../../../depot/many/types.ts";
+import { connectionStateOf } from "../../asked.ts";
 import type { Exchange } from "../../exchange.ts";
-import { keyOf } from "../../headers/idempotency-key.ts";
+import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
 
 /**
- * What all changes of a request have in common. `said`: what makes another request of it, where its files do not.
+ * What all changes of a request have in common. `fingerprint`: what makes another request of it, where its files do not.
  * @throws {DepositoError} `invalid-header`
  */
-export function askedOfMany({ request, response, target }: Exchange, grant: Grant, said?: unknown): AskedOfMany {
-  const key = [target.path, keyOf(request) ?? response.locals.requestId, JSON.stringify(said)].join(" ");
-  return { ...clientOf(response), grant, commands: new ManyCommands({ grant, key }) };
+export function batchContextOf(
+  { request, response, target }: Exchange,
+  grant: Grant,
+  fingerprint?: unknown,
+): BatchContext {
+  const key = [target.path, idempotencyKeyOf(request) ?? response.locals.requestId, JSON.stringify(fingerprint)].join(
+    " ",
+  );
+  return { ...connectionStateOf(response), grant, idempotency: new BatchIdempotency({ grant, key }) };
 }

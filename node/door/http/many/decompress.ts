@@ -1,6 +1,6 @@
 import type { Transform } from "node:stream";
 import { constants, createGunzip, createZstdDecompress } from "node:zlib";
-import { type Compression, formatOf } from "../../../../client/tar/other-formats.ts";
+import { type Compression, detectFormat } from "../../../../client/tar/other-formats.ts";
 import { DepositoError } from "../../../base/errors.ts";
 
 /** The largest zstd window that HTTP allows (RFC 9659); `zstd -19` stays within it. */
@@ -17,8 +17,8 @@ const freeBytes = 64 * 1024 * 1024;
 export const decoderBytes: Readonly<Record<Compression, number>> = { gzip: 256 * 1024, zstd: 2 ** zstdWindowLog };
 
 /** The compression of a body that begins with these bytes, if it is supported. */
-export function compressionOf(beginning: Uint8Array): Compression | undefined {
-  const format = formatOf(beginning);
+export function compressionOf(firstBytes: Uint8Array): Compression | undefined {
+  const format = detectFormat(firstBytes);
   return format === "gzip" || format === "zstd" ? format : undefined;
 }
 
@@ -39,11 +39,11 @@ export async function* decompress(
   async function* outputUntil(isDone: () => boolean): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
       if (decoder.errored !== null) throw undecodable(compression, decoder.errored);
-      const piece = decoder.read() as Buffer | null;
-      if (piece !== null) {
-        allowedBytes -= piece.length;
-        if (allowedBytes < 0) throw expandsTooMuch();
-        yield piece;
+      const output = decoder.read() as Buffer | null;
+      if (output !== null) {
+        allowedBytes -= output.length;
+        if (allowedBytes < 0) throw ratioExceeded();
+        yield output;
       } else if (decoder.readableEnded || isDone()) return;
       else await new Promise<void>((resolve) => (wake = resolve));
     }
@@ -84,7 +84,7 @@ function undecodable(compression: Compression, cause: NodeJS.ErrnoException): De
   return new DepositoError("invalid-body", message, { cause });
 }
 
-function expandsTooMuch(): DepositoError {
+function ratioExceeded(): DepositoError {
   const message = `the archive expands to more than ${maxRatio} times its size: send it with gzip, or uncompressed`;
   return new DepositoError("invalid-body", message);
 }

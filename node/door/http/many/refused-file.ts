@@ -5,11 +5,11 @@ import { problemOf } from "../problems.ts";
 
 /** A file among others that was refused. @throws {Error} what is no refusal */
 export function refusedFile(name: string, error: unknown, requestId: string): RefusedFile {
-  return { name, outcome: "refused", problem: problemIn(error, requestId) };
+  return { name, outcome: "refused", problem: problemFromError(error, requestId) };
 }
 
 /** @throws {Error} what is no refusal */
-export function problemIn(error: unknown, requestId: string): RefusedFile["problem"] {
+export function problemFromError(error: unknown, requestId: string): RefusedFile["problem"] {
   const known = error instanceof DepositoError ? problemOf(error.code) : undefined;
   if (known === undefined || known.code === "internal-error") throw error;
   return problemDocument(known.code, (error as DepositoError).message, requestId);

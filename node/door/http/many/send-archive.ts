@@ -9,23 +9,23 @@ import type { Retrieval } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
-import { beginReply, disconnectIdle, securityHeaders } from "../../reply.ts";
-import type { ArchivedFacts, ArchiveWriter } from "./archive-writer.ts";
+import { disconnectIdle, securityHeaders, startResponse } from "../../reply.ts";
+import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
 import { entryName } from "./entry-names.ts";
 
 /** Files up to this size are read before their turn, so many at a time. */
-const smallBytes = 64 * 1024;
-const mostAhead = 32;
+const maxSmallFileBytes = 64 * 1024;
+const maxReadAhead = 32;
 /** What may be in memory of one archive. */
-export const sentArchiveBytes = 2 * mostAhead * smallBytes;
+export const senderMemoryBytes = 2 * maxReadAhead * maxSmallFileBytes;
 /** What is sent at once. */
-const pieceBytes = 64 * 1024;
-const usualMode = "0644";
+const flushBytes = 64 * 1024;
+const defaultMode = "0644";
 
-export interface ArchiveAnswer {
+export interface ArchiveResponse {
   readonly names: AsyncIterable<FileName>;
   /** What their names have before them in the archive is left out. */
-  readonly cut: number;
+  readonly prefixLength: number;
   readonly writer: ArchiveWriter;
   readonly headers: Readonly<Record<string, string>>;
   /** Whether its reader looks for each file: digests are in it, and what cannot be read is left out. */
@@ -33,9 +33,9 @@ export interface ArchiveAnswer {
 }
 
 /** A file, with its bytes where they are few. */
-interface ReadFile {
+interface PrefetchedFile {
   readonly retrieval: Retrieval;
-  readonly whole: Uint8Array | undefined;
+  readonly content: Uint8Array | undefined;
 }
 
 /**
@@ -46,111 +46,115 @@ export class ArchiveSender {
   readonly #options: ApiOptions;
   readonly #exchange: Exchange;
   readonly #grant: Grant;
-  readonly #answer: ArchiveAnswer;
-  readonly #gone = new AbortController();
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  readonly #archive: ArchiveResponse;
+  readonly #disconnect = new AbortController();
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
   #sentBytes = 0;
 
-  constructor(options: ApiOptions, exchange: Exchange, grant: Grant, answer: ArchiveAnswer) {
+  constructor(options: ApiOptions, exchange: Exchange, grant: Grant, archive: ArchiveResponse) {
     this.#options = options;
     this.#exchange = exchange;
     this.#grant = grant;
-    this.#answer = answer;
+    this.#archive = archive;
   }
 
   /** @throws {DepositoError} why nothing was sent */
   async send(metrics: HttpMetrics): Promise<void> {
     const { response } = this.#exchange;
-    const leave = () => this.#gone.abort();
-    response.once("close", leave);
-    const endWatch = response.locals.access?.watch();
+    const onClose = () => this.#disconnect.abort();
+    response.once("close", onClose);
+    const stopWatch = response.locals.access?.watch();
     try {
       for await (const file of this.#files()) await this.#sendFile(file);
-      for (const piece of this.#answer.writer.finish()) await this.#push(piece);
+      for (const piece of this.#archive.writer.finish()) await this.#push(piece);
       await this.#flush();
       response.end();
     } catch (error) {
-      if (this.#gone.signal.aborted) return;
-      if (response.headersSent) response.write(notTheEnd);
+      if (this.#disconnect.signal.aborted) return;
+      if (response.headersSent) response.write(truncationMarker);
       throw error;
     } finally {
-      endWatch?.();
-      response.off("close", leave);
-      metrics.fileBytes("out", this.#sentBytes);
+      stopWatch?.();
+      response.off("close", onClose);
+      metrics.countFileBytes("out", this.#sentBytes);
     }
   }
 
   /** In their order; small ones are read while those before them are sent. */
-  async *#files(): AsyncGenerator<ReadFile, void, undefined> {
-    const ahead: Promise<ReadFile | undefined>[] = [];
-    for await (const name of this.#answer.names) {
+  async *#files(): AsyncGenerator<PrefetchedFile, void, undefined> {
+    const readAhead: Promise<PrefetchedFile | undefined>[] = [];
+    for await (const name of this.#archive.names) {
       const reading = this.#read(name);
       reading.catch(() => undefined); // its turn comes
-      ahead.push(reading);
-      if (ahead.length < mostAhead) continue;
-      const file = await ahead.shift();
+      readAhead.push(reading);
+      if (readAhead.length < maxReadAhead) continue;
+      const file = await readAhead.shift();
       if (file !== undefined) yield file;
     }
-    for (const reading of ahead) {
+    for (const reading of readAhead) {
       const file = await reading;
       if (file !== undefined) yield file;
     }
   }
 
-  async #read(name: FileName): Promise<ReadFile | undefined> {
+  async #read(name: FileName): Promise<PrefetchedFile | undefined> {
     for (let attempt = 0; ; attempt++) {
       try {
-        const retrieval = await this.#options.depot.retrieve(this.#grant, name);
+        const retrieval = await this.#options.service.retrieve(this.#grant, name);
         const { sizeBytes } = retrieval.record.blob;
-        return { retrieval, whole: sizeBytes <= smallBytes ? await this.#wholeOf(retrieval, sizeBytes) : undefined };
+        return {
+          retrieval,
+          content: sizeBytes <= maxSmallFileBytes ? await this.#readAll(retrieval, sizeBytes) : undefined,
+        };
       } catch (error) {
         if (hasCode(error, "file-not-found")) return undefined; // removed since its name was read
         // It may have been replaced since its record was read.
         if (hasCode(error, "not-enough-nodes") && attempt === 0) continue;
-        if (this.#answer.isChecked && error instanceof DepositoError) return undefined;
+        if (this.#archive.isChecked && error instanceof DepositoError) return undefined;
         throw withName(error, name);
       }
     }
   }
 
-  async #wholeOf(retrieval: Retrieval, sizeBytes: number): Promise<Uint8Array> {
+  async #readAll(retrieval: Retrieval, sizeBytes: number): Promise<Uint8Array> {
     const range = { start: 0, end: sizeBytes };
-    const atHand = sizeBytes === 0 ? new Uint8Array() : retrieval.atHand(range);
-    if (atHand !== undefined) return atHand;
-    const whole = Buffer.allocUnsafe(sizeBytes);
-    let at = 0;
-    for await (const chunk of retrieval.read(range, this.#gone.signal)) {
-      whole.set(chunk, at); // the next one may use the same memory
-      at += chunk.length;
+    const cached = sizeBytes === 0 ? new Uint8Array() : retrieval.readCached(range);
+    if (cached !== undefined) return cached;
+    const content = Buffer.allocUnsafe(sizeBytes);
+    let offset = 0;
+    for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
+      content.set(chunk, offset); // the next one may use the same memory
+      offset += chunk.length;
     }
-    return whole;
+    return content;
   }
 
-  async #sendFile({ retrieval, whole }: ReadFile): Promise<void> {
-    const { writer } = this.#answer;
-    const facts = this.#factsOf(retrieval);
-    await this.#push(writer.begin(facts, whole));
-    if (whole === undefined) {
-      const range = { start: 0, end: facts.sizeBytes };
-      for await (const chunk of retrieval.read(range, this.#gone.signal)) {
-        await this.#exchange.pace.next();
-        for (const piece of writer.pass(chunk)) await this.#push(piece);
+  async #sendFile({ retrieval, content }: PrefetchedFile): Promise<void> {
+    const { writer } = this.#archive;
+    const info = this.#entryInfoOf(retrieval);
+    await this.#push(writer.startEntry(info, content));
+    if (content === undefined) {
+      const range = { start: 0, end: info.sizeBytes };
+      for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
+        await this.#exchange.throttle.next();
+        for (const piece of writer.encodeChunk(chunk)) await this.#push(piece);
         await this.#flush(); // the next chunk may use the same memory
       }
-    } else for (const piece of writer.pass(whole)) await this.#push(piece);
-    await this.#push(writer.end());
+    } else for (const piece of writer.encodeChunk(content)) await this.#push(piece);
+    await this.#push(writer.endEntry());
   }
 
-  #factsOf({ record }: Retrieval): ArchivedFacts {
+  #entryInfoOf({ record }: Retrieval): ArchiveEntryInfo {
     const { name, blob, attributes = {} } = record;
-    const { sourceModifiedAt: own, sourceMode = usualMode } = attributes;
+    const { sourceModifiedAt: sourceTime, sourceMode = defaultMode } = attributes;
     // Of a time of this cluster the fraction is of no use, and would need a record of its own.
-    const modifiedMs = own === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(own);
-    const { cut, isChecked } = this.#answer;
+    const modifiedMs =
+      sourceTime === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(sourceTime);
+    const { prefixLength, isChecked } = this.#archive;
     const { sizeBytes } = blob;
     return {
-      name: isChecked ? name.slice(cut) : entryName(name.slice(cut), sizeBytes),
+      name: isChecked ? name.slice(prefixLength) : entryName(name.slice(prefixLength), sizeBytes),
       sizeBytes,
       modifiedMs,
       mode: modeOf(sourceMode, isFolder({ name, sizeBytes })),
@@ -160,43 +164,46 @@ export class ArchiveSender {
 
   async #push(bytes: Uint8Array): Promise<void> {
     if (bytes.length === 0) return;
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
-    if (this.#waitingBytes >= pieceBytes) await this.#flush();
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
+    if (this.#bufferedBytes >= flushBytes) await this.#flush();
   }
 
   /** Resolves when the system has taken all. */
   async #flush(): Promise<void> {
     const { response } = this.#exchange;
-    const bytes = Buffer.concat(this.#waiting);
-    this.#waiting = [];
-    this.#waitingBytes = 0;
-    this.#gone.signal.throwIfAborted();
+    const bytes = Buffer.concat(this.#buffered);
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
+    this.#disconnect.signal.throwIfAborted();
     if (!response.headersSent) {
-      const own = { "Cache-Control": "no-store", "X-Accel-Buffering": "no", ...this.#answer.headers };
-      beginReply(response, 200, { ...securityHeaders, ...own });
+      const headers = { "Cache-Control": "no-store", "X-Accel-Buffering": "no", ...this.#archive.headers };
+      startResponse(response, 200, { ...securityHeaders, ...headers });
     }
     if (bytes.length === 0) return;
     this.#sentBytes += bytes.length;
-    const end = disconnectIdle(response, this.#options.limits.downloadIdleMs);
+    const cancelTimeout = disconnectIdle(response, this.#options.limits.downloadIdleMs);
     try {
-      await unlessAborted(this.#gone.signal, new Promise<void>((resolve) => response.write(bytes, () => resolve())));
+      await unlessAborted(
+        this.#disconnect.signal,
+        new Promise<void>((resolve) => response.write(bytes, () => resolve())),
+      );
     } finally {
-      end();
+      cancelTimeout();
     }
   }
 }
 
 /** Where an answer without a length ends, programs of HTTP/1.0 see its end. No tar header has this checksum, and no zip file this end. */
-const notTheEnd = Buffer.alloc(512, "This archive is not complete. ");
+const truncationMarker = Buffer.alloc(512, "This archive is not complete. ");
 
 /**
  * Permissions only: any key that adds files can set `sourceMode`, and root would unpack a setuid bit as root's.
  * A folder can be entered by everyone who may read it, and filled by its owner.
  */
-function modeOf(sourceMode: string, isOfFolder: boolean): number {
+function modeOf(sourceMode: string, isDirectory: boolean): number {
   const mode = Number.parseInt(sourceMode, 8) & 0o777;
-  return isOfFolder ? mode | 0o700 | ((mode & 0o044) >> 2) : mode;
+  return isDirectory ? mode | 0o700 | ((mode & 0o044) >> 2) : mode;
 }
 
 function withName(error: unknown, name: FileName): unknown {

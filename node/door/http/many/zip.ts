@@ -12,11 +12,11 @@
 import { crc32 } from "node:zlib";
 import { isFolder } from "../../../../client/tar/format.ts";
 import { invariant } from "../../../base/invariant.ts";
-import type { ArchivedFacts, ArchiveWriter } from "./archive-writer.ts";
+import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
 import { zipName } from "./entry-names.ts";
 
-const fieldEnd = 0xffffffff;
-const countEnd = 0xffff;
+const maxUint32 = 0xffffffff;
+const maxUint16 = 0xffff;
 const nameIsUtf8 = 0x0800;
 const checksumFollows = 0x0008;
 /** Of the format, by which zip64 came. */
@@ -29,113 +29,116 @@ const methods = { stored: 0, deflated: 8 } as const;
 const maxBlockBytes = 0xffff;
 const blockHeaderBytes = 5;
 
-interface Begun {
-  readonly facts: ArchivedFacts;
+interface OpenEntry {
+  readonly info: ArchiveEntryInfo;
   readonly start: number;
   readonly name: Buffer;
   readonly flags: number;
   readonly method: number;
   /** The size in the archive. */
-  readonly packedBytes: number;
+  readonly compressedBytes: number;
 }
 
 export class ZipWriter implements ArchiveWriter {
   /** What the list at the end has of each file: some hundred bytes. */
-  readonly #list: Buffer[] = [];
-  #at = 0;
-  #file: Begun | undefined;
+  readonly #centralDirectory: Buffer[] = [];
+  #offset = 0;
+  #file: OpenEntry | undefined;
   #crc = 0;
-  #passedBytes = 0;
+  #entryBytes = 0;
 
-  begin(facts: ArchivedFacts, whole?: Uint8Array): Buffer {
-    const { sizeBytes, modifiedMs } = facts;
-    const name = Buffer.from(zipName(facts.name));
-    const isStreamed = whole === undefined;
+  startEntry(info: ArchiveEntryInfo, content?: Uint8Array): Buffer {
+    const { sizeBytes, modifiedMs } = info;
+    const name = Buffer.from(zipName(info.name));
+    const isStreamed = content === undefined;
     const flags = isStreamed ? nameIsUtf8 | checksumFollows : nameIsUtf8;
     const method = isStreamed ? methods.deflated : methods.stored;
-    const packedBytes = sizeBytes + (isStreamed ? blockHeaderBytes * Math.ceil(sizeBytes / maxBlockBytes) : 0);
-    this.#file = { facts, start: this.#at, name, flags, method, packedBytes };
+    const compressedBytes = sizeBytes + (isStreamed ? blockHeaderBytes * Math.ceil(sizeBytes / maxBlockBytes) : 0);
+    this.#file = { info, start: this.#offset, name, flags, method, compressedBytes };
     this.#crc = 0;
-    this.#passedBytes = 0;
-    const isLong = packedBytes >= fieldEnd;
+    this.#entryBytes = 0;
+    const isZip64 = compressedBytes >= maxUint32;
     // Where this field is there, the sizes that follow the bytes have eight bytes each.
-    const extra = Buffer.concat([timeField(modifiedMs), ...(isLong ? [longField(0, 0)] : [])]);
+    const extra = Buffer.concat([timeField(modifiedMs), ...(isZip64 ? [zip64Field(0, 0)] : [])]);
     const head = Buffer.alloc(30);
     head.writeUInt32LE(0x04034b50, 0);
     head.writeUInt16LE(version, 4);
     head.writeUInt16LE(flags, 6);
     head.writeUInt16LE(method, 8);
     head.writeUInt32LE(dosTime(modifiedMs), 10);
-    if (whole !== undefined) {
-      head.writeUInt32LE(crc32(whole), 14);
+    if (content !== undefined) {
+      head.writeUInt32LE(crc32(content), 14);
       head.writeUInt32LE(sizeBytes, 18);
       head.writeUInt32LE(sizeBytes, 22);
-    } else if (isLong) head.fill(0xff, 18, 26);
+    } else if (isZip64) head.fill(0xff, 18, 26);
     head.writeUInt16LE(name.length, 26);
     head.writeUInt16LE(extra.length, 28);
-    return this.#counted(Buffer.concat([head, name, extra]));
+    return this.#advance(Buffer.concat([head, name, extra]));
   }
 
-  pass(bytes: Uint8Array): readonly Uint8Array[] {
+  encodeChunk(bytes: Uint8Array): readonly Uint8Array[] {
     invariant(this.#file !== undefined, () => "bytes of a file that was not begun");
     this.#crc = crc32(bytes, this.#crc);
-    const { method, facts } = this.#file;
-    const pieces = method === methods.stored ? [bytes] : [...inBlocks(bytes, this.#passedBytes, facts.sizeBytes)];
-    this.#passedBytes += bytes.length;
-    for (const { length } of pieces) this.#at += length;
+    const { method, info } = this.#file;
+    const pieces = method === methods.stored ? [bytes] : [...toDeflateBlocks(bytes, this.#entryBytes, info.sizeBytes)];
+    this.#entryBytes += bytes.length;
+    for (const { length } of pieces) this.#offset += length;
     return pieces;
   }
 
-  end(): Buffer {
+  endEntry(): Buffer {
     invariant(this.#file !== undefined, () => "the end of a file that was not begun");
-    const { sizeBytes } = this.#file.facts;
-    const { packedBytes } = this.#file;
-    this.#list.push(this.#entryOf(this.#file));
+    const { sizeBytes } = this.#file.info;
+    const { compressedBytes } = this.#file;
+    this.#centralDirectory.push(this.#directoryRecordOf(this.#file));
     if ((this.#file.flags & checksumFollows) === 0) return Buffer.alloc(0);
-    const isLong = packedBytes >= fieldEnd;
-    const behind = Buffer.alloc(isLong ? 24 : 16);
-    behind.writeUInt32LE(0x08074b50, 0);
-    behind.writeUInt32LE(this.#crc, 4);
-    if (isLong) {
-      behind.writeBigUInt64LE(BigInt(packedBytes), 8);
-      behind.writeBigUInt64LE(BigInt(sizeBytes), 16);
+    const isZip64 = compressedBytes >= maxUint32;
+    const descriptor = Buffer.alloc(isZip64 ? 24 : 16);
+    descriptor.writeUInt32LE(0x08074b50, 0);
+    descriptor.writeUInt32LE(this.#crc, 4);
+    if (isZip64) {
+      descriptor.writeBigUInt64LE(BigInt(compressedBytes), 8);
+      descriptor.writeBigUInt64LE(BigInt(sizeBytes), 16);
     } else {
-      behind.writeUInt32LE(packedBytes, 8);
-      behind.writeUInt32LE(sizeBytes, 12);
+      descriptor.writeUInt32LE(compressedBytes, 8);
+      descriptor.writeUInt32LE(sizeBytes, 12);
     }
-    return this.#counted(behind);
+    return this.#advance(descriptor);
   }
 
   *finish(): Generator<Buffer> {
-    const start = this.#at;
-    for (const entry of this.#list) yield this.#counted(entry);
-    const [count, sizeBytes] = [this.#list.length, this.#at - start];
+    const start = this.#offset;
+    for (const entry of this.#centralDirectory) yield this.#advance(entry);
+    const [count, sizeBytes] = [this.#centralDirectory.length, this.#offset - start];
     const end = Buffer.alloc(22);
-    if (count >= countEnd || start >= fieldEnd || sizeBytes >= fieldEnd) {
-      const long = Buffer.alloc(76);
-      long.writeUInt32LE(0x06064b50, 0);
-      long.writeBigUInt64LE(44n, 4);
-      long.writeUInt16LE(version, 12);
-      long.writeUInt16LE(version, 14);
-      for (const [at, value] of [count, count, sizeBytes, start].entries())
-        long.writeBigUInt64LE(BigInt(value), 24 + 8 * at);
-      long.writeUInt32LE(0x07064b50, 56);
-      long.writeBigUInt64LE(BigInt(this.#at), 64);
-      long.writeUInt32LE(1, 72);
-      yield long;
+    if (count >= maxUint16 || start >= maxUint32 || sizeBytes >= maxUint32) {
+      const zip64End = Buffer.alloc(76);
+      zip64End.writeUInt32LE(0x06064b50, 0);
+      zip64End.writeBigUInt64LE(44n, 4);
+      zip64End.writeUInt16LE(version, 12);
+      zip64End.writeUInt16LE(version, 14);
+      for (const [index, value] of [count, count, sizeBytes, start].entries())
+        zip64End.writeBigUInt64LE(BigInt(value), 24 + 8 * index);
+      zip64End.writeUInt32LE(0x07064b50, 56);
+      zip64End.writeBigUInt64LE(BigInt(this.#offset), 64);
+      zip64End.writeUInt32LE(1, 72);
+      yield zip64End;
     }
     end.writeUInt32LE(0x06054b50, 0);
-    end.writeUInt16LE(Math.min(count, countEnd), 8);
-    end.writeUInt16LE(Math.min(count, countEnd), 10);
-    end.writeUInt32LE(Math.min(sizeBytes, fieldEnd), 12);
-    end.writeUInt32LE(Math.min(start, fieldEnd), 16);
+    end.writeUInt16LE(Math.min(count, maxUint16), 8);
+    end.writeUInt16LE(Math.min(count, maxUint16), 10);
+    end.writeUInt32LE(Math.min(sizeBytes, maxUint32), 12);
+    end.writeUInt32LE(Math.min(start, maxUint32), 16);
     yield end;
   }
 
-  #entryOf({ facts, start, name, flags, method, packedBytes }: Begun): Buffer {
-    const { sizeBytes, modifiedMs, mode } = facts;
-    const isLong = packedBytes >= fieldEnd || start >= fieldEnd;
-    const extra = Buffer.concat([timeField(modifiedMs), ...(isLong ? [longField(sizeBytes, packedBytes, start)] : [])]);
+  #directoryRecordOf({ info, start, name, flags, method, compressedBytes }: OpenEntry): Buffer {
+    const { sizeBytes, modifiedMs, mode } = info;
+    const isZip64 = compressedBytes >= maxUint32 || start >= maxUint32;
+    const extra = Buffer.concat([
+      timeField(modifiedMs),
+      ...(isZip64 ? [zip64Field(sizeBytes, compressedBytes, start)] : []),
+    ]);
     const entry = Buffer.alloc(46);
     entry.writeUInt32LE(0x02014b50, 0);
     entry.writeUInt16LE((unix << 8) | version, 4);
@@ -144,48 +147,48 @@ export class ZipWriter implements ArchiveWriter {
     entry.writeUInt16LE(method, 10);
     entry.writeUInt32LE(dosTime(modifiedMs), 12);
     entry.writeUInt32LE(this.#crc, 16);
-    entry.writeUInt32LE(isLong ? fieldEnd : packedBytes, 20);
-    entry.writeUInt32LE(isLong ? fieldEnd : sizeBytes, 24);
+    entry.writeUInt32LE(isZip64 ? maxUint32 : compressedBytes, 20);
+    entry.writeUInt32LE(isZip64 ? maxUint32 : sizeBytes, 24);
     entry.writeUInt16LE(name.length, 28);
     entry.writeUInt16LE(extra.length, 30);
-    entry.writeUInt16LE(isFolder(facts) ? dosDirectory : 0, 38);
-    entry.writeUInt16LE((isFolder(facts) ? directory : regularFile) | mode, 40);
-    entry.writeUInt32LE(isLong ? fieldEnd : start, 42);
+    entry.writeUInt16LE(isFolder(info) ? dosDirectory : 0, 38);
+    entry.writeUInt16LE((isFolder(info) ? directory : regularFile) | mode, 40);
+    entry.writeUInt32LE(isZip64 ? maxUint32 : start, 42);
     return Buffer.concat([entry, name, extra]);
   }
 
-  #counted(bytes: Buffer): Buffer {
-    this.#at += bytes.length;
+  #advance(bytes: Buffer): Buffer {
+    this.#offset += bytes.length;
     return bytes;
   }
 }
 
 /** The bytes from `start` on of a file of `sizeBytes`, with a block header before each multiple of `maxBlockBytes`. */
-function* inBlocks(bytes: Uint8Array, start: number, sizeBytes: number): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
-    const inBlock = (start + at) % maxBlockBytes;
-    if (inBlock === 0) yield blockHeader(sizeBytes - start - at);
-    const piece = bytes.subarray(at, at + maxBlockBytes - inBlock);
-    at += piece.length;
+function* toDeflateBlocks(bytes: Uint8Array, start: number, sizeBytes: number): Generator<Uint8Array> {
+  for (let offset = 0; offset < bytes.length; ) {
+    const inBlock = (start + offset) % maxBlockBytes;
+    if (inBlock === 0) yield blockHeader(sizeBytes - start - offset);
+    const piece = bytes.subarray(offset, offset + maxBlockBytes - inBlock);
+    offset += piece.length;
     yield piece;
   }
 }
 
-function blockHeader(leftBytes: number): Buffer {
-  const length = Math.min(leftBytes, maxBlockBytes);
+function blockHeader(remainingBytes: number): Buffer {
+  const length = Math.min(remainingBytes, maxBlockBytes);
   const header = Buffer.alloc(blockHeaderBytes);
-  header.writeUInt8(length === leftBytes ? 1 : 0, 0); // whether it is the last block
+  header.writeUInt8(length === remainingBytes ? 1 : 0, 0); // whether it is the last block
   header.writeUInt16LE(length, 1);
   header.writeUInt16LE(length ^ 0xffff, 3);
   return header;
 }
 
 /** The sizes and the place that do not fit into their own fields. */
-function longField(...values: readonly number[]): Buffer {
+function zip64Field(...values: readonly number[]): Buffer {
   const field = Buffer.alloc(4 + 8 * values.length);
   field.writeUInt16LE(0x0001, 0);
   field.writeUInt16LE(8 * values.length, 2);
-  for (const [at, value] of values.entries()) field.writeBigUInt64LE(BigInt(value), 4 + 8 * at);
+  for (const [index, value] of values.entries()) field.writeBigUInt64LE(BigInt(value), 4 + 8 * index);
   return field;
 }
 

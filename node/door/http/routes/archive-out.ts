@@ -2,31 +2,36 @@ import { create as contentDisposition } from "content-disposition";
 import { archiveOutQuery, selectionQuery, selectionRequest } from "../../../../client/many-wire.ts";
 import { type FileName, parseFileName } from "../../../catalog/names.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import type { Depot } from "../../../depot/types.ts";
+import type { Service } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
-import type { WaitingLine } from "../../waiting-line.ts";
+import type { RequestQueue } from "../../waiting-line.ts";
 import { jsonBody, readJson } from "../json-body.ts";
-import { orRefused } from "../many/among-refused.ts";
+import { parseOrRefuse } from "../many/among-refused.ts";
 import { TarWriter } from "../many/archive-writer.ts";
-import { type ArchiveAnswer, ArchiveSender, sentArchiveBytes } from "../many/send-archive.ts";
+import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../many/send-archive.ts";
 import { ZipWriter } from "../many/zip.ts";
-import type { Description, Route } from "../route.ts";
+import type { Route, RouteDoc } from "../route.ts";
 import { readQuery } from "../validation.ts";
 
 const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
 
-const namesAtOnce = 1000;
-const mostNamesBytes = 2 * 1024 * 1024;
+const listPageSize = 1000;
+const maxSelectionBytes = 2 * 1024 * 1024;
 
 /** `GET /v1/archive` and `POST /v1/archive/selection`: many files as one archive. */
-export function archiveOutRoutes(options: ApiOptions, metrics: HttpMetrics, long: WaitingLine): readonly Route[] {
-  const enter = (exchange: Exchange, { clientId }: Grant) => long.enter(clientId, exchange.response, sentArchiveBytes);
+export function retrieveArchiveRoutes(
+  options: ApiOptions,
+  metrics: HttpMetrics,
+  largeRequests: RequestQueue,
+): readonly Route[] {
+  const reserveMemory = (exchange: Exchange, { clientId }: Grant) =>
+    largeRequests.acquire(clientId, exchange.response, senderMemoryBytes);
   const send = async (
     exchange: Exchange,
     grant: Grant,
-    answer: Omit<ArchiveAnswer, "writer" | "headers">,
+    archive: Omit<ArchiveResponse, "writer" | "headers">,
     { format, title }: { readonly format: keyof typeof mediaTypes; readonly title: string },
   ) => {
     const headers = {
@@ -34,83 +39,88 @@ export function archiveOutRoutes(options: ApiOptions, metrics: HttpMetrics, long
       "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
     };
     const writer = format === "zip" ? new ZipWriter() : new TarWriter();
-    await new ArchiveSender(options, exchange, grant, { ...answer, writer, headers }).send(metrics);
+    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send(metrics);
   };
   return [
     {
       method: "get",
       path: "/v1/archive",
       auth: "client",
-      describe: {
+      doc: {
         summary: "Retrieve all files whose names begin with a prefix, as one archive",
         request: { query: archiveOutQuery },
-        responses: answers,
+        responses: archiveResponses,
         problems: ["file-lost", "not-enough-nodes"],
       },
       async handle(exchange, grant) {
         const { prefix, format } = readQuery(exchange, archiveOutQuery);
-        await enter(exchange, grant);
+        await reserveMemory(exchange, grant);
         const folder = prefix.replace(/\/+$/, "");
         // As the command line has it: what lies below `a/photos/` comes as the folder `photos`.
-        const cut = folder.lastIndexOf("/") + 1;
-        const names = namesBelow(options.depot, exchange, grant, prefix);
-        await send(exchange, grant, { names, cut, isChecked: false }, { format, title: folder.slice(cut) });
+        const prefixLength = folder.lastIndexOf("/") + 1;
+        const names = listNames(options.service, exchange, grant, prefix);
+        await send(
+          exchange,
+          grant,
+          { names, prefixLength, isChecked: false },
+          { format, title: folder.slice(prefixLength) },
+        );
       },
     },
     {
       method: "post",
       path: "/v1/archive/selection",
       auth: "client",
-      describe: {
+      doc: {
         summary: "Retrieve the files of these names, as one archive",
         request: { query: selectionQuery, body: jsonBody(selectionRequest) },
-        responses: answers,
+        responses: archiveResponses,
         problems: ["invalid-name", "file-not-found", "file-lost", "not-enough-nodes"],
       },
       async handle(exchange, grant) {
         const { format, checked } = readQuery(exchange, selectionQuery);
         const { uploadIdleMs } = options.config.limits;
-        await enter(exchange, grant);
+        await reserveMemory(exchange, grant);
         const { names: texts, folder } = await readJson(exchange, selectionRequest, {
           uploadIdleMs,
-          maxBytes: mostNamesBytes,
+          maxBytes: maxSelectionBytes,
         });
         const names = texts.map(parseFileName);
-        if (!checked) for (const name of names) await options.depot.record(grant, name);
-        const cut = names.every((name) => isNameBehind(folder, name)) ? folder.length : 0;
-        const answer = { names: inTurn(names), cut, isChecked: checked };
-        await send(exchange, grant, answer, { format, title: folder.split("/").at(-2) ?? "" });
+        if (!checked) for (const name of names) await options.service.record(grant, name);
+        const prefixLength = names.every((name) => isValidWithoutPrefix(folder, name)) ? folder.length : 0;
+        const archive = { names: toAsyncIterable(names), prefixLength, isChecked: checked };
+        await send(exchange, grant, archive, { format, title: folder.split("/").at(-2) ?? "" });
       },
     },
   ];
 }
 
 /** Whether a name is one without its beginning, too: `/file` and `../file` would lie outside the folder where they are unpacked. */
-function isNameBehind(beginning: string, name: string): boolean {
-  const rest = orRefused(() => parseFileName(name.slice(beginning.length)));
-  return name.startsWith(beginning) && typeof rest === "string";
+function isValidWithoutPrefix(prefix: string, name: string): boolean {
+  const rest = parseOrRefuse(() => parseFileName(name.slice(prefix.length)));
+  return name.startsWith(prefix) && typeof rest === "string";
 }
 
-async function* inTurn(names: readonly FileName[]): AsyncGenerator<FileName> {
+async function* toAsyncIterable(names: readonly FileName[]): AsyncGenerator<FileName> {
   yield* names;
 }
 
-async function* namesBelow(
-  depot: Pick<Depot, "list">,
+async function* listNames(
+  service: Pick<Service, "list">,
   { response }: Exchange,
   grant: Grant,
   prefix: string,
 ): AsyncGenerator<FileName> {
   for (let after: string | undefined, isFirst = true; isFirst || after !== undefined; isFirst = false) {
-    const hasLeft = () => response.destroyed;
-    const page = await depot.list({ grant, prefix, delimiter: undefined, after, limit: namesAtOnce, hasLeft });
+    const isAborted = () => response.destroyed;
+    const page = await service.list({ grant, prefix, delimiter: undefined, after, limit: listPageSize, isAborted });
     for (const { name } of page.records) yield name;
     after = page.next;
   }
 }
 
 const bytes = { schema: { type: "string", format: "binary" } } as const;
-const answers: Description["responses"] = {
+const archiveResponses: RouteDoc["responses"] = {
   200: {
     description: "The archive, with names, times and modes. Where a file cannot be read on, the connection breaks",
     content: { [mediaTypes.tar]: bytes, [mediaTypes.zip]: bytes },

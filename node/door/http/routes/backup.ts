@@ -1,7 +1,7 @@
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
-import { beginReply } from "../../reply.ts";
-import { taken } from "../../send-bytes.ts";
+import { startResponse } from "../../reply.ts";
+import { waitForClient } from "../../send-bytes.ts";
 import type { Route } from "../route.ts";
 
 /** `GET /v1/cluster/backup`: the metadata of the group as one file, for operators (`node/backup/format.ts`). */
@@ -10,7 +10,7 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
     method: "get",
     path: "/v1/cluster/backup",
     auth: "operator",
-    describe: {
+    doc: {
       summary: "Back the group's metadata up",
       responses: {
         200: {
@@ -21,7 +21,7 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
       problems: ["too-many-requests", "no-quorum"],
     },
     async handle(exchange) {
-      await sendPieces(exchange, backup(), limits.downloadIdleMs);
+      await sendChunks(exchange, backup(), limits.downloadIdleMs);
     },
   };
 }
@@ -30,20 +30,20 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
  * Sends with back-pressure; a failure after the first piece breaks the connection, so that a partial backup never looks
  * complete.
  */
-async function sendPieces(exchange: Exchange, pieces: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
+async function sendChunks(exchange: Exchange, chunks: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
   const { request, response } = exchange;
-  const gone = new AbortController();
-  response.once("close", () => gone.abort());
+  const disconnect = new AbortController();
+  response.once("close", () => disconnect.abort());
   try {
-    for await (const piece of pieces) {
+    for await (const chunk of chunks) {
       if (response.destroyed) return;
-      if (!response.headersSent) beginReply(response, 200, headers);
+      if (!response.headersSent) startResponse(response, 200, headers);
       if (request.method === "HEAD") break;
-      if (!response.write(piece)) await taken({ exchange, idleMs }, "drain", gone.signal);
+      if (!response.write(chunk)) await waitForClient({ exchange, idleMs }, "drain", disconnect.signal);
     }
     response.end();
   } catch (error) {
-    if (!gone.signal.aborted) throw error;
+    if (!disconnect.signal.aborted) throw error;
   }
 }
 

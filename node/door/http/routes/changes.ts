@@ -1,43 +1,48 @@
 import { z } from "zod";
-import { type ChangeResult, type ChangesAnswer, changesAnswer, changesRequest } from "../../../../client/many-wire.ts";
+import {
+  type ChangeResult,
+  type ChangesResponse,
+  changesRequest,
+  changesResponse,
+} from "../../../../client/many-wire.ts";
 import type { Sha256 } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
-import type { AskedOfMany, ChangeAnswer, FileChange } from "../../../depot/many/types.ts";
-import type { Depot } from "../../../depot/types.ts";
+import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../depot/many/types.ts";
+import type { Service } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
-import { termsIn } from "../../file-terms.ts";
+import { metadataFromJson } from "../../file-terms.ts";
 import { maxConditionLength, parsePreconditions } from "../../headers/entity-tags.ts";
-import { jsonHeaders, sendLongJson } from "../../reply.ts";
-import { answerInTime } from "../../slow-answer.ts";
-import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
-import { documents, repeatable } from "../descriptions.ts";
+import { jsonHeaders, sendCompressedJson } from "../../reply.ts";
+import { respondWithKeepAlive } from "../../slow-answer.ts";
+import { largeResponseBytes, type RequestQueue } from "../../waiting-line.ts";
+import { idempotencyHeader, jsonResponse } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
-import { amongRefused, orRefused } from "../many/among-refused.ts";
-import { askedOfMany } from "../many/asked-of-many.ts";
+import { parseOrRefuse, runValidItems } from "../many/among-refused.ts";
+import { batchContextOf } from "../many/asked-of-many.ts";
 import { refusedFile } from "../many/refused-file.ts";
 import { recordJson } from "../record-json.ts";
 import type { Route } from "../route.ts";
 
-const mostBytes = 2 * 1024 * 1024;
+const maxBodyBytes = 2 * 1024 * 1024;
 
 /** RFC 7240 §4.2. */
 const returnMinimal = /(?:^|,)[ \t]*return[ \t]*=[ \t]*("?)minimal\1[ \t]*(?:[,;]|$)/i;
-const headers = repeatable.extend({
+const headers = idempotencyHeader.extend({
   Prefer: z.string().optional().meta({ description: "return=minimal: of an edited file, only its name and version" }),
 });
 
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
 
 /** `POST /v1/changes`: changes many files at once. */
-export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
-  const { depot, config } = options;
+export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQueue): Route {
+  const { service, config } = options;
   return {
     method: "post",
     path: "/v1/changes",
     auth: "client",
-    describe: {
+    doc: {
       summary:
         "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
       request: {
@@ -47,45 +52,45 @@ export function changesRoute(options: ApiOptions, long: WaitingLine): Route {
           description: `2 MiB at most. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
         },
       },
-      responses: { 200: documents("What came of each", changesAnswer) },
+      responses: { 200: jsonResponse("What came of each", changesResponse) },
       problems: ["invalid-header"],
     },
     async handle(exchange, grant) {
       const { response } = exchange;
-      await long.enter(grant.clientId, response, longAnswerBytes);
+      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
       const { uploadIdleMs } = config.limits;
-      const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: mostBytes });
+      const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: maxBodyBytes });
       let isCopying = false;
-      const asked = { ...askedOfMany(exchange, grant), onCopy: () => (isCopying = true) };
-      await answerInTime(exchange, changeAll(depot, exchange, asked, changes), {
+      const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
+      await respondWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
         headers: jsonHeaders,
-        opening: "",
-        longestBytes: Number.POSITIVE_INFINITY,
-        mayBegin: () => isCopying,
-        write: (answer) => JSON.stringify(answer),
-        send: (answer) => sendLongJson(exchange, answer),
+        preamble: "",
+        maxBytes: Number.POSITIVE_INFINITY,
+        mayStart: () => isCopying,
+        serialize: (body) => JSON.stringify(body),
+        send: (body) => sendCompressedJson(exchange, body),
       });
     },
   };
 }
 
 async function changeAll(
-  depot: Depot,
+  service: Service,
   { request, response }: Exchange,
-  asked: AskedOfMany,
+  context: BatchContext,
   changes: readonly ChangeJson[],
-): Promise<ChangesAnswer> {
-  const parsed = changes.map((change) => orRefused(() => parseChange(change)));
-  const answered = await amongRefused(parsed, (some) => depot.changeMany(asked, some));
-  const standings = depot.standings();
-  const standing = (record: FileRecord) => standings.of(record);
+): Promise<ChangesResponse> {
+  const parsed = changes.map((change) => parseOrRefuse(() => parseChange(change)));
+  const outcomes = await runValidItems(parsed, (valid) => service.changeBatch(context, valid));
+  const healthView = service.healthView();
+  const health = (record: FileRecord) => healthView.of(record);
   const isMinimal = returnMinimal.test(String(request.headers["prefer"] ?? ""));
-  const results = answered.map((result, at): ChangeResult => {
-    const { name = "" } = changes[at] ?? {};
+  const results = outcomes.map((result, index): ChangeResult => {
+    const { name = "" } = changes[index] ?? {};
     if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
-    return resultOf({ standing }, name, result.answer, isMinimal);
+    return resultOf({ health }, name, result.value, isMinimal);
   });
-  for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.notChanged(name);
+  for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.logUnchanged(name);
   return { results };
 }
 
@@ -95,33 +100,33 @@ function parseChange(json: ChangeJson): FileChange {
   const common = { name: parseFileName(json.name), preconditions };
   if ("remove" in json) return { type: "remove", ...common };
   if ("deposit" in json) {
-    const { sha256, size: sizeBytes, ...terms } = json.deposit;
-    return { type: "deposit", ...common, sha256: sha256 as Sha256, sizeBytes, terms: termsIn(terms) };
+    const { sha256, size: sizeBytes, ...metadata } = json.deposit;
+    return { type: "deposit", ...common, sha256: sha256 as Sha256, sizeBytes, metadata: metadataFromJson(metadata) };
   }
-  const { name: newName, overwrite, ...terms } = json.edit;
+  const { name: newName, overwrite, ...metadata } = json.edit;
   return {
     type: "edit",
     ...common,
-    terms: termsIn(terms),
+    metadata: metadataFromJson(metadata),
     newName: newName === undefined ? undefined : parseFileName(newName),
-    ...(overwrite === false ? { replacesNone: true } : {}),
+    ...(overwrite === false ? { noOverwrite: true } : {}),
   };
 }
 
 function resultOf(
-  depot: Pick<Depot, "standing">,
+  service: Pick<Service, "health">,
   name: string,
-  answer: ChangeAnswer,
+  result: ServiceChangeResult,
   isMinimal: boolean,
 ): ChangeResult {
-  switch (answer.type) {
+  switch (result.type) {
     case "deposited":
-      return { ...recordJson(depot, answer.record), outcome: answer.outcome };
+      return { ...recordJson(service, result.record), outcome: result.outcome };
     case "edited":
-      if (isMinimal) return { name: answer.record.name, outcome: "edited", version: answer.record.version };
-      return { ...recordJson(depot, answer.record), outcome: "edited" };
+      if (isMinimal) return { name: result.record.name, outcome: "edited", version: result.record.version };
+      return { ...recordJson(service, result.record), outcome: "edited" };
     case "removed":
     case "bytes-needed":
-      return { name, outcome: answer.type };
+      return { name, outcome: result.type };
   }
 }

@@ -19,80 +19,80 @@ import {
 import { DepositoError } from "../../../base/errors.ts";
 import { type ClientId, parseClientId } from "../../../base/ids.ts";
 import type { ClientRecord } from "../../../catalog/types.ts";
-import { onlyCommand } from "../../../depot/order-once.ts";
-import { registeredWith, replacedWith } from "../../../depot/repeated-credentials.ts";
+import { commandIdFor } from "../../../depot/order-once.ts";
+import { deriveClientCredentials, deriveRotatedCredentials } from "../../../depot/repeated-credentials.ts";
 import type { AttemptLimit } from "../../attempt-limit.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
-import { keyOf } from "../../headers/idempotency-key.ts";
+import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
 import { isoTime } from "../../iso-time.ts";
-import { sendJson, sendLongJson } from "../../reply.ts";
+import { sendCompressedJson, sendJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
 import { credentialsOf } from "../authenticator.ts";
-import { documents, repeatable, repeatableSecret } from "../descriptions.ts";
+import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
-import { formerJson } from "./cluster.ts";
+import { noncurrentTotalsJson } from "./cluster.ts";
 
 const prefix = "/v1/clients/";
 
 const idParameter = z.object({ id: z.string().meta({ description: "The client's id" }) });
 
 /** `GET /v1/clients`, and `GET`, `PATCH` and `DELETE /v1/clients/{id}`, for operators. */
-export function clientsRoutes({ depot, config }: ApiOptions): readonly Route[] {
+export function clientsRoutes({ service, config }: ApiOptions): readonly Route[] {
   return [
     {
       method: "get",
       path: "/v1/clients",
       auth: "operator",
-      describe: {
+      doc: {
         summary: "List the clients, by id",
         request: { query: clientsQuery },
-        responses: { 200: documents("One page", clientPage) },
+        responses: { 200: jsonResponse("One page", clientPage) },
       },
       async handle(exchange) {
         const { after: text, limit } = readQuery(exchange, clientsQuery);
         const after = text === undefined ? undefined : parseClientId(text);
-        const { clients, next } = await depot.clients({ after, limit });
+        const { clients, next } = await service.clients({ after, limit });
         const json: ClientPage = { clients: clients.map(entryJson), next: next ?? null };
-        sendLongJson(exchange, json);
+        sendCompressedJson(exchange, json);
       },
     },
     {
       method: "get",
       path: `${prefix}{id}`,
       auth: "operator",
-      describe: {
+      doc: {
         summary: "Read what operators know of a client",
         request: { params: idParameter },
-        responses: { 200: documents("The client", clientEntry) },
+        responses: { 200: jsonResponse("The client", clientEntry) },
         problems: ["client-not-found"],
       },
       async handle(exchange) {
-        sendJson(exchange, 200, entryJson(await depot.client(clientIdOf(exchange))));
+        sendJson(exchange, 200, entryJson(await service.client(clientIdOf(exchange))));
       },
     },
     {
       method: "delete",
       path: `${prefix}{id}`,
       auth: "operator",
-      describe: {
+      doc: {
         summary:
           "Remove a client with all its files, some at a time: repeat it until `removed` is true. Locked files stay, and are named by `forbidden`",
         request: { params: idParameter },
-        responses: { 200: documents("What is left of the client, which is disabled", clientRemoval) },
+        responses: { 200: jsonResponse("What is left of the client, which is disabled", clientRemoval) },
         problems: ["client-not-found", "forbidden"],
       },
       async handle(exchange) {
         const clientId = clientIdOf(exchange);
         const { response } = exchange;
         const onChange = response.locals.audit?.onChange;
-        const left = await depot.removeClient(clientId, { hasLeft: () => response.destroyed, onChange });
-        const { files, bytes } = left ?? { files: 0, bytes: 0 };
-        const former = left?.former ?? { files: 0, bytes: 0 };
-        const rest = { files: files + former.files, bytes: bytes + former.bytes };
-        const json: ClientRemoval = { clientId, removed: left === undefined, ...rest };
+        const remaining = await service.removeClient(clientId, { isAborted: () => response.destroyed, onChange });
+        const { files, bytes } = remaining ?? { files: 0, bytes: 0 };
+        const noncurrent = remaining?.noncurrent ?? { files: 0, bytes: 0 };
+        const rest = { files: files + noncurrent.files, bytes: bytes + noncurrent.bytes };
+        const json: ClientRemoval = { clientId, removed: remaining === undefined, ...rest };
         sendJson(exchange, 200, json);
       },
     },
@@ -100,10 +100,10 @@ export function clientsRoutes({ depot, config }: ApiOptions): readonly Route[] {
       method: "patch",
       path: `${prefix}{id}`,
       auth: "operator",
-      describe: {
+      doc: {
         summary: "Change a client's label or quota, or disable it",
-        request: { params: idParameter, headers: repeatable, body: jsonBody(clientEdit) },
-        responses: { 200: documents("The client as it is now", clientEntry) },
+        request: { params: idParameter, headers: idempotencyHeader, body: jsonBody(clientEdit) },
+        responses: { 200: jsonResponse("The client as it is now", clientEntry) },
         problems: ["client-not-found", "invalid-header"],
       },
       async handle(exchange) {
@@ -114,8 +114,8 @@ export function clientsRoutes({ depot, config }: ApiOptions): readonly Route[] {
           quotaBytes: edit.quotaBytes === null ? 0 : edit.quotaBytes,
           isDisabled: edit.disabled,
         };
-        const id = onlyCommand(keyOf(exchange.request), "edit-client", clientId, change);
-        const client = await depot.editClient(clientId, change, { hasLeft: () => exchange.response.destroyed, id });
+        const id = commandIdFor(idempotencyKeyOf(exchange.request), "edit-client", clientId, change);
+        const client = await service.editClient(clientId, change, { isAborted: () => exchange.response.destroyed, id });
         sendJson(exchange, 200, entryJson(client));
       },
     },
@@ -136,18 +136,18 @@ function entryJson(client: ClientRecord): ClientEntry {
 }
 
 /** `GET /v1/clients/me`: the number and size of the client's files. */
-export function clientAccountRoute({ depot }: ApiOptions): Route {
+export function clientAccountRoute({ service }: ApiOptions): Route {
   return {
     method: "get",
     path: "/v1/clients/me",
     auth: "client",
-    describe: {
+    doc: {
       summary: "Read the client's own account; by a key for a folder, of the files in it",
-      responses: { 200: documents("The account", clientAccount) },
+      responses: { 200: jsonResponse("The account", clientAccount) },
     },
     async handle(exchange, grant) {
-      const hasLeft = () => exchange.response.destroyed;
-      const account = accountJson(await depot.account(grant, { hasLeft }));
+      const isAborted = () => exchange.response.destroyed;
+      const account = accountJson(await service.account(grant, { isAborted }));
       // Those of a folder are not counted.
       sendJson(
         exchange,
@@ -159,14 +159,14 @@ export function clientAccountRoute({ depot }: ApiOptions): Route {
 }
 
 export function accountJson(client: ClientRecord): ClientAccount {
-  const { clientId, label, files, bytes, replicaBytes, former, versionBytes, quotaBytes, createdAt } = client;
+  const { clientId, label, files, bytes, replicaBytes, noncurrent, versionBytes, quotaBytes, createdAt } = client;
   return {
     clientId,
     label: label ?? null,
     files,
     bytes,
     replicaBytes,
-    formerVersions: formerJson(former),
+    formerVersions: noncurrentTotalsJson(noncurrent),
     ...(versionBytes !== undefined && { versionBytes }),
     quotaBytes: quotaBytes ?? null,
     createdAt: isoTime(createdAt),
@@ -174,26 +174,26 @@ export function accountJson(client: ClientRecord): ClientAccount {
 }
 
 /** `POST /v1/clients`: makes a new client; where registration is not open, for operators only. */
-export function registerClientRoute({ depot, config }: ApiOptions, registrations: AttemptLimit): Route {
+export function registerClientRoute({ service, config }: ApiOptions, registrations: AttemptLimit): Route {
   return {
     method: "post",
     path: "/v1/clients",
     auth: config.registration === "open" ? "none" : "operator",
-    describe: {
+    doc: {
       summary: "Register a client; the secret is shown this once",
       request: {
-        headers: repeatableSecret,
+        headers: secretIdempotencyHeader,
         body: { content: { "application/json": { schema: registerClientRequest } } },
       },
-      responses: { 201: documents("The new client", registeredClient) },
+      responses: { 201: jsonResponse("The new client", registeredClient) },
       problems: ["invalid-header", "no-quorum"],
     },
     async handle(exchange: Exchange) {
       await registrations.count(exchange.request, exchange.response);
       const { label } = await readJson(exchange, registerClientRequest, { ...config.limits, isOptional: true });
-      const { client, secret } = await depot.registerClient(label, {
-        credentials: registeredWith(keyOf(exchange.request)),
-        hasLeft: () => exchange.response.destroyed,
+      const { client, secret } = await service.registerClient(label, {
+        credentials: deriveClientCredentials(idempotencyKeyOf(exchange.request)),
+        isAborted: () => exchange.response.destroyed,
       });
       const json: RegisteredClient = {
         clientId: client.clientId,
@@ -207,23 +207,23 @@ export function registerClientRoute({ depot, config }: ApiOptions, registrations
 }
 
 /** `POST /v1/clients/me/secret`: a new secret; the old one ends. */
-export function rotateSecretRoute({ depot }: ApiOptions): Route {
+export function rotateSecretRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/clients/me/secret",
     auth: "client",
     replacesSecret: true,
-    describe: {
+    doc: {
       summary: "Replace the client's secret; the old one ends at once",
-      request: { headers: repeatableSecret },
-      responses: { 200: documents("The new secret, shown this once", rotatedSecret) },
+      request: { headers: secretIdempotencyHeader },
+      responses: { 200: jsonResponse("The new secret, shown this once", rotatedSecret) },
       problems: ["invalid-header"],
     },
     async handle(exchange, grant) {
       const { request, response } = exchange;
-      const { secret } = await depot.rotateSecret(grant, {
-        secret: replacedWith(keyOf(request), credentialsOf(request))?.secret,
-        hasLeft: () => response.destroyed,
+      const { secret } = await service.rotateSecret(grant, {
+        secret: deriveRotatedCredentials(idempotencyKeyOf(request), credentialsOf(request))?.secret,
+        isAborted: () => response.destroyed,
       });
       const json: RotatedSecret = { clientId: grant.clientId, secret };
       sendJson(exchange, 200, json);

@@ -15,7 +15,7 @@ import {
 } from "../../../../client/wire.ts";
 import type { ClusterEvent, FileEvent } from "../../../depot/types.ts";
 import type { ApiOptions } from "../../context.ts";
-import type { EventStreams, SentEvent } from "../event-streams.ts";
+import type { EventStreams, ServerSentEvent } from "../event-streams.ts";
 import { nodeMembershipJson } from "../membership-json.ts";
 import type { Route } from "../route.ts";
 
@@ -23,12 +23,12 @@ import type { Route } from "../route.ts";
  * `GET /v1/cluster/events`: the state of the group and its changes, as this node sees it; for a client also the
  * progress of its own files' replicas, for an operator that of all files and nodes.
  */
-export function clusterEventsRoute({ depot }: ApiOptions, streams: EventStreams): Route {
+export function clusterEventsRoute({ service }: ApiOptions, streams: EventStreams): Route {
   return {
     method: "get",
     path: "/v1/cluster/events",
     auth: "either",
-    describe: {
+    doc: {
       summary: "Follow changes of leader, nodes, membership and replicas, as this node sees them",
       responses: {
         200: {
@@ -45,26 +45,26 @@ export function clusterEventsRoute({ depot }: ApiOptions, streams: EventStreams)
     },
     handle(exchange, grant) {
       if (grant === undefined)
-        return streams.serve(exchange, { client: undefined, isWelcome: () => true }, (tell) =>
-          depot.clusterEvents((event) => tell(sentEvent(event))),
+        return streams.serve(exchange, { client: undefined, isAuthorized: () => true }, (emit) =>
+          service.clusterEvents((event) => emit(toServerSentEvent(event))),
         );
       // Credentials are checked only at the beginning, so the stream must end when the secret is replaced.
-      streams.serve(exchange, { client: grant.clientId, isWelcome: () => depot.isValid(grant) }, (send) => {
-        const tell = (event: ClusterEvent | FileEvent) => send(sentEvent(event));
+      streams.serve(exchange, { client: grant.clientId, isAuthorized: () => service.isValid(grant) }, (send) => {
+        const emit = (event: ClusterEvent | FileEvent) => send(toServerSentEvent(event));
         const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
-        const ends = [
-          depot.clusterEvents((event) => (isForOperators(event) ? undefined : tell(event))),
-          depot.fileEvents(grant, tell),
+        const unsubscribers = [
+          service.clusterEvents((event) => (isForOperators(event) ? undefined : emit(event))),
+          service.fileEvents(grant, emit),
         ];
         return () => {
-          for (const end of ends) end();
+          for (const unsubscribe of unsubscribers) unsubscribe();
         };
       });
     },
   };
 }
 
-function sentEvent(event: ClusterEvent | FileEvent): SentEvent {
+function toServerSentEvent(event: ClusterEvent | FileEvent): ServerSentEvent {
   switch (event.type) {
     case "leader": {
       const data: Leadership = { leader: event.leader ?? null, term: event.term };

@@ -6,49 +6,49 @@ import {
   clusterTraffic,
   trafficQuery,
 } from "../../../../client/wire.ts";
-import { urlAt } from "../../../base/addresses.ts";
-import { roughly } from "../../../base/roughly.ts";
-import { presentFiles } from "../../../catalog/totals.ts";
-import type { FormerTotals, MemberFacts } from "../../../catalog/types.ts";
-import type { NodeDoor } from "../../../depot/node-doors.ts";
-import { type AnswerRate, sampleEveryMs } from "../../../depot/traffic-history.ts";
+import { baseUrlOf } from "../../../base/addresses.ts";
+import { approximateBytes } from "../../../base/roughly.ts";
+import { currentFileTotals } from "../../../catalog/totals.ts";
+import type { MemberInfo, NoncurrentTotals } from "../../../catalog/types.ts";
+import type { NodeEndpoint } from "../../../depot/node-doors.ts";
+import { type RequestRate, sampleEveryMs } from "../../../depot/traffic-history.ts";
 import type { ClusterStatus, FollowerProgress } from "../../../depot/types.ts";
 import type { NodeStatus } from "../../../peers/status.ts";
 import type { ScrubProgress } from "../../../storage/types.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../upkeep/verified-at.ts";
 import type { ApiOptions } from "../../context.ts";
 import { isoTime } from "../../iso-time.ts";
-import { sendJson, sendLongJson } from "../../reply.ts";
-import { longAnswerBytes, type WaitingLine } from "../../waiting-line.ts";
-import { documents } from "../descriptions.ts";
+import { sendCompressedJson, sendJson } from "../../reply.ts";
+import { largeResponseBytes, type RequestQueue } from "../../waiting-line.ts";
+import { jsonResponse } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 import { s3Url } from "../s3-url.ts";
 import { readQuery } from "../validation.ts";
 
 /** `GET /v1/cluster`: the members, the leader, and the state of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
-  const { depot, doors } = options;
+  const { service, endpoints } = options;
   return {
     method: "get",
     path: "/v1/cluster",
     auth: "either",
-    describe: {
+    doc: {
       summary: "Read the cluster's status",
-      responses: { 200: documents("The status, as this node sees it", clusterStatus) },
+      responses: { 200: jsonResponse("The status, as this node sees it", clusterStatus) },
     },
     async handle(exchange, grant) {
       const status = {
-        ...clusterStatusJson(await depot.clusterStatus(), doors?.() ?? []),
+        ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? []),
         s3: s3Url(options, exchange.request.headers.host),
       };
-      sendJson(exchange, 200, grant === undefined ? status : { ...status, nodes: status.nodes.map(forClients) });
+      sendJson(exchange, 200, grant === undefined ? status : { ...status, nodes: status.nodes.map(roundForClients) });
     },
   };
 }
 
 function clusterStatusJson(
   { cluster, leader, term, commitIndex, level, nodes, totals, replicas, risk, trouble }: ClusterStatus,
-  doors: readonly NodeDoor[],
+  endpoints: readonly NodeEndpoint[],
 ): ClusterStatusJson {
   const { short, atRisk, unreadable, lost, isExact } = risk;
   return {
@@ -57,21 +57,21 @@ function clusterStatusJson(
     term,
     commitIndex,
     level,
-    nodes: nodes.map((node) => nodeJson(node, doorAt(node.member, doors))),
+    nodes: nodes.map((node) => nodeJson(node, endpointOf(node.member, endpoints))),
     replicas,
-    formerVersions: formerJson(totals.former),
-    files: { total: presentFiles(totals).files, short, atRisk, unreadable, lost, isExact },
+    formerVersions: noncurrentTotalsJson(totals.noncurrent),
+    files: { total: currentFileTotals(totals).files, short, atRisk, unreadable, lost, isExact },
     trouble: trouble ?? null,
   };
 }
 
-export function formerJson({ files, bytes }: FormerTotals = { files: 0, bytes: 0 }) {
+export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { files: 0, bytes: 0 }) {
   return { count: files, bytes };
 }
 
 /** A member that came or went just now may not be among the doors. */
-function doorAt({ id, api }: MemberFacts, doors: readonly NodeDoor[]): Omit<NodeDoor, "id"> {
-  return doors.find((door) => door.id === id) ?? { api, isSecure: false };
+function endpointOf({ id, api }: MemberInfo, endpoints: readonly NodeEndpoint[]): Omit<NodeEndpoint, "id"> {
+  return endpoints.find((endpoint) => endpoint.id === id) ?? { api, isSecure: false };
 }
 
 function nodeJson(
@@ -85,7 +85,7 @@ function nodeJson(
     progress,
     lastSeenWallMs,
   }: ClusterStatus["nodes"][number],
-  { api, isSecure }: Omit<NodeDoor, "id">,
+  { api, isSecure }: Omit<NodeEndpoint, "id">,
 ): ClusterNodeJson {
   return {
     id: member.id,
@@ -93,7 +93,7 @@ function nodeJson(
     membership,
     zone: member.zone,
     api: { host: api.host, port: api.port },
-    url: urlAt(api, { isSecure }),
+    url: baseUrlOf(api, { isSecure }),
     certificateEnds: status?.certificateEndsMs === undefined ? null : isoTime(status.certificateEndsMs),
     version: status?.build?.version ?? null,
     level: status?.build?.level ?? null,
@@ -112,13 +112,13 @@ function nodeJson(
 }
 
 /** Rounds the numbers for clients: exact ones would show the size of other clients' deposits. */
-function forClients(node: ClusterNodeJson): ClusterNodeJson {
+function roundForClients(node: ClusterNodeJson): ClusterNodeJson {
   const { bytes, freeBytes, raft } = node;
   return {
     ...node,
-    bytes: bytes === null ? null : roughly(bytes),
-    freeBytes: freeBytes === null ? null : roughly(freeBytes),
-    raft: raft === null ? null : { ...raft, log: { ...raft.log, bytes: roughly(raft.log.bytes) } },
+    bytes: bytes === null ? null : approximateBytes(bytes),
+    freeBytes: freeBytes === null ? null : approximateBytes(freeBytes),
+    raft: raft === null ? null : { ...raft, log: { ...raft.log, bytes: approximateBytes(raft.log.bytes) } },
   };
 }
 
@@ -151,19 +151,19 @@ function scrubJson(progress: ScrubProgress): ClusterNodeJson["scrub"] {
 }
 
 /** `GET /v1/cluster/traffic`: the rate and delay of the group's answers in the last quarter of an hour. */
-export function clusterTrafficRoute({ traffic }: ApiOptions, long: WaitingLine): Route {
+export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: RequestQueue): Route {
   return {
     method: "get",
     path: "/v1/cluster/traffic",
     auth: "either",
-    describe: {
+    doc: {
       summary: "Read how often clients were answered lately, by all nodes together, and how fast",
       request: { query: trafficQuery },
-      responses: { 200: documents("The last quarter of an hour, as far as this node has seen it", clusterTraffic) },
+      responses: { 200: jsonResponse("The last quarter of an hour, as far as this node has seen it", clusterTraffic) },
     },
     async handle(exchange, grant) {
       const { after } = readQuery(exchange, trafficQuery);
-      if (grant !== undefined) await long.enter(grant.clientId, exchange.response, longAnswerBytes);
+      if (grant !== undefined) await largeRequests.acquire(grant.clientId, exchange.response, largeResponseBytes);
       const samples = traffic.after(after === undefined ? undefined : Date.parse(after));
       const json: ClusterTrafficJson = {
         everyMs: sampleEveryMs,
@@ -173,12 +173,12 @@ export function clusterTrafficRoute({ traffic }: ApiOptions, long: WaitingLine):
           retrievals: rateJson(retrievals),
         })),
       };
-      sendLongJson(exchange, json);
+      sendCompressedJson(exchange, json);
     },
   };
 }
 
-function rateJson({ perSecond, medianMs, p99Ms }: AnswerRate): ClusterTrafficJson["samples"][number]["deposits"] {
+function rateJson({ perSecond, medianMs, p99Ms }: RequestRate): ClusterTrafficJson["samples"][number]["deposits"] {
   const rounded = (value: number) => Number(value.toPrecision(3));
   return {
     perSecond: rounded(perSecond),

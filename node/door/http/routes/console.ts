@@ -3,14 +3,14 @@ import { z } from "zod";
 import { DepositoError } from "../../../base/errors.ts";
 import type { Exchange } from "../../exchange.ts";
 import { send, sendEmpty, varyBy } from "../../reply.ts";
-import { groupOrigins, type KnownGroup } from "../group-origins.ts";
+import { type ClusterEndpoints, clusterOrigins } from "../group-origins.ts";
 import type { PageFile, PageOptions } from "../page-files.ts";
 import { plainPage, sendPlainPage } from "../plain-page.ts";
 import type { Route } from "../route.ts";
-import { type KnownS3, s3Url } from "../s3-url.ts";
+import { type S3UrlOptions, s3Url } from "../s3-url.ts";
 
 /** `GET /console`, its files, and the redirects to it. The page sends requests only to the nodes of its group. */
-export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): readonly Route[] {
+export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
   const { consolePage } = options;
   const page = { "text/html": { schema: z.string() } };
   return [
@@ -18,7 +18,7 @@ export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): read
       method: "get",
       path: "/",
       auth: "none",
-      describe: {
+      doc: {
         summary: "Find the console from the address alone",
         responses: { 302: { description: "To /console", headers: z.object({ Location: z.string() }) } },
       },
@@ -28,7 +28,7 @@ export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): read
       method: "get",
       path: "/console",
       auth: "none",
-      describe: {
+      doc: {
         summary: "Open the console: the cluster and a client's files, as a page for people",
         responses: {
           200: { description: "The page", content: page },
@@ -39,9 +39,12 @@ export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): read
       async handle(exchange) {
         const file = (await consolePage())?.get("index.html");
         const { host } = exchange.request.headers;
-        const known = { others: groupOrigins(options, host), shared: URL.parse(s3Url(options, host) ?? "")?.origin };
+        const origins = {
+          nodeOrigins: clusterOrigins(options, host),
+          s3Origin: URL.parse(s3Url(options, host) ?? "")?.origin,
+        };
         if (file !== undefined)
-          return sendFile(exchange, file, { ...pageHeaders(file, known), "Cache-Control": "no-cache" });
+          return sendPageFile(exchange, file, { ...pageHeaders(file, origins), "Cache-Control": "no-cache" });
         sendPlainPage(exchange, 503, missingPage, "no-store");
       },
     },
@@ -49,7 +52,7 @@ export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): read
       method: "get",
       path: "/console/{file}",
       auth: "none",
-      describe: {
+      doc: {
         summary: "Read a part of the console",
         request: { params: z.object({ file: z.string() }) },
         responses: {
@@ -63,16 +66,16 @@ export function consoleRoutes(options: PageOptions & KnownGroup & KnownS3): read
         const file = name === "index.html" ? undefined : (await consolePage())?.get(name);
         if (file === undefined) throw new DepositoError("no-such-route", "the console has no such part");
         // The file's name has the hash of its content.
-        sendFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
+        sendPageFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
       },
     },
   ];
 }
 
 /** Of the group's other consoles, and of the files that this node shares. */
-interface KnownOrigins {
-  readonly others: readonly string[];
-  readonly shared: string | undefined;
+interface AllowedOrigins {
+  readonly nodeOrigins: readonly string[];
+  readonly s3Origin: string | undefined;
 }
 
 const missingPage = plainPage(
@@ -80,7 +83,7 @@ const missingPage = plainPage(
   "<p>This node was started from source, and the page has not been built. <code>npm start</code> builds it while the nodes start, in some seconds; <code>npm run build</code> does, too. Then load this page again.</p>",
 );
 
-function sendFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpHeaders): void {
+function sendPageFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpHeaders): void {
   const { request, response } = exchange;
   varyBy(response, "Accept-Encoding");
   const common = { ...headers, ETag: file.etag };
@@ -98,7 +101,7 @@ function sendFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpHeade
  * Previews are `blob:` addresses, or `data:` ones, which belong to no origin, for pictures that could be documents. What is
  * played or read page by page comes from the origin of shared files, in which it may be a document.
  */
-function pageHeaders({ bytes }: PageFile, { others, shared }: KnownOrigins): OutgoingHttpHeaders {
+function pageHeaders({ bytes }: PageFile, { nodeOrigins, s3Origin }: AllowedOrigins): OutgoingHttpHeaders {
   const scripts = [
     ...Buffer.from(bytes)
       .toString()
@@ -110,10 +113,10 @@ function pageHeaders({ bytes }: PageFile, { others, shared }: KnownOrigins): Out
       `script-src ${scripts.join(" ") || "'none'"}`,
       "style-src 'self'",
       "img-src 'self' blob: data:",
-      ["media-src blob:", ...(shared === undefined ? [] : [shared])].join(" "),
-      `frame-src ${shared ?? "'none'"}`,
+      ["media-src blob:", ...(s3Origin === undefined ? [] : [s3Origin])].join(" "),
+      `frame-src ${s3Origin ?? "'none'"}`,
       "font-src 'self'",
-      ["connect-src 'self'", ...others].join(" "),
+      ["connect-src 'self'", ...nodeOrigins].join(" "),
       "base-uri 'none'",
       "form-action 'none'",
       "frame-ancestors 'none'",

@@ -1,26 +1,26 @@
 import { z } from "zod";
-import { type DepositAnswerJson, depositAnswer } from "../../../../client/wire.ts";
+import { type DepositAnswerJson, depositResponse } from "../../../../client/wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { Sha256 } from "../../../base/ids.ts";
-import { givenType } from "../../../base/media-type.ts";
+import { explicitMediaType } from "../../../base/media-type.ts";
 import { fileTag } from "../../../catalog/preconditions.ts";
 import { tooLarge } from "../../../depot/body-reader.ts";
-import type { AheadGrant } from "../../../depot/types.ts";
-import { askedBy } from "../../asked.ts";
+import type { OptimisticGrant } from "../../../depot/types.ts";
+import { requestContextOf } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf, filePath } from "../../exchange.ts";
 import { fileBody } from "../../file-body.ts";
-import { termFieldsDescribed, termsInFields } from "../../file-terms.ts";
+import { metadataFromHeaders, metadataHeaderSchemas } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { parseReprDigest, statedDigests } from "../../headers/repr-digest.ts";
+import { declaredDigests, parseReprDigest } from "../../headers/repr-digest.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import { sendJson } from "../../reply.ts";
-import { documents, fileNameParameter, recordHeaders, repeatable } from "../descriptions.ts";
+import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../descriptions.ts";
 import { refuseContentCoding } from "../json-body.ts";
 import { recordJson } from "../record-json.ts";
-import type { Description, Route } from "../route.ts";
-import { sinceDescription } from "../unmodified-since.ts";
-import { asPreferred, preferDescription } from "../wait-preference.ts";
+import type { Route, RouteDoc } from "../route.ts";
+import { unmodifiedSinceDescription } from "../unmodified-since.ts";
+import { applyWaitPreference, preferDescription } from "../wait-preference.ts";
 
 /** `PUT /v1/files/{name}`: deposits the body. */
 export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
@@ -28,7 +28,7 @@ export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
     method: "put",
     path: "/v1/files/{name}",
     auth: "client",
-    describe,
+    doc,
     handleAhead: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
   };
 }
@@ -37,49 +37,51 @@ async function deposit(
   options: ApiOptions,
   metrics: HttpMetrics,
   exchange: Exchange,
-  { grant, confirm }: AheadGrant,
+  { grant, confirm }: OptimisticGrant,
 ): Promise<void> {
   const { headers } = exchange.request;
   const name = fileNameOf(exchange, "/v1/files/");
   refuseContentCoding(exchange);
-  const facts = {
+  const declaration = {
     declaredSha256: declaredDigest(exchange),
-    terms: termsInFields(headers, typeIn(headers["content-type"])),
+    metadata: metadataFromHeaders(headers, contentTypeOf(headers["content-type"])),
     preconditions: parsePreconditions(headers),
   };
-  const asked = askedBy(exchange, grant, { name, verb: "deposit" });
+  const context = requestContextOf(exchange, grant, { name, operation: "deposit" });
   const declaredBytes = declaredLength(exchange, options.config.limits.maxFileBytes);
   // The depot is told the usual one.
-  const others = statedDigests(headers).filter((stated) => stated.algorithm !== "sha-256" || stated.field === "Digest");
-  const body = fileBody(options, exchange, others);
-  const beganMs = options.clock.monotonicMs();
+  const otherDigests = declaredDigests(headers).filter(
+    (digest) => digest.algorithm !== "sha-256" || digest.field === "Digest",
+  );
+  const body = fileBody(options, exchange, otherDigests);
+  const startMs = options.clock.monotonicMs();
   try {
-    const answer = await options.depot.deposit({
-      ...asked,
+    const result = await options.service.deposit({
+      ...context,
       name,
       body,
       declaredBytes,
-      ...facts,
-      bodyAwaited: body.awaited && others.length === 0,
+      ...declaration,
+      expectsContinue: body.awaitsContinue && otherDigests.length === 0,
       confirm,
-      wantBody: () => body.want(),
+      requestBody: () => body.sendContinue(),
     });
-    options.tally.deposited(options.clock.monotonicMs() - beganMs - body.awaitedMs);
-    const { record, headers: applied } = await asPreferred(options.depot, exchange, answer.record);
-    const json: DepositAnswerJson = { ...recordJson(options.depot, record), outcome: answer.outcome };
-    const fields = { ETag: fileTag(record.blob.sha256), ...applied };
-    if (answer.outcome === "created") sendJson(exchange, 201, json, { ...fields, Location: filePath(name) });
-    else sendJson(exchange, 200, json, fields);
+    options.tally.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
+    const { record, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
+    const json: DepositAnswerJson = { ...recordJson(options.service, record), outcome: result.outcome };
+    const responseHeaders = { ETag: fileTag(record.blob.sha256), ...applied };
+    if (result.outcome === "created") sendJson(exchange, 201, json, { ...responseHeaders, Location: filePath(name) });
+    else sendJson(exchange, 200, json, responseHeaders);
   } finally {
-    metrics.fileBytes("in", body.receivedBytes);
+    metrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
 /** @throws {DepositoError} `invalid-header`: malformed, or the two fields contradict each other */
 function declaredDigest(exchange: Exchange): Sha256 | undefined {
-  const ofFile = parseReprDigest(field(exchange, "repr-digest"));
-  const ofBody = parseReprDigest(field(exchange, "content-digest"), "Content-Digest");
-  if ((ofFile ?? ofBody) === (ofBody ?? ofFile)) return ofFile ?? ofBody;
+  const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
+  const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
+  if ((reprDigest ?? contentDigest) === (contentDigest ?? reprDigest)) return reprDigest ?? contentDigest;
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
 }
 
@@ -94,29 +96,29 @@ function declaredLength({ request }: Exchange, maxFileBytes: number): number | u
 /** The type that `curl --data-binary` sends by default. No file has it, so it counts as none. */
 const formType = "application/x-www-form-urlencoded";
 
-function typeIn(field: string | undefined): string | undefined {
-  const value = givenType(field);
+function contentTypeOf(field: string | undefined): string | undefined {
+  const value = explicitMediaType(field);
   return value === formType ? undefined : value;
 }
 
 /** Repeated fields arrive joined by commas. */
-function field(exchange: Exchange, name: string): string | undefined {
+function headerOf(exchange: Exchange, name: string): string | undefined {
   const value = exchange.request.headers[name];
   return Array.isArray(value) ? value.join(", ") : value;
 }
 
-const describe: Description = {
+const doc: RouteDoc = {
   summary: "Deposit a file: create it, replace its bytes, or change its replica count when the bytes are identical",
   request: {
     params: fileNameParameter,
     headers: z.object({
-      ...termFieldsDescribed,
+      ...metadataHeaderSchemas,
       "Repr-Digest": z.string().optional().meta({ description: "sha-256=:<base64>: of the bytes (RFC 9530)" }),
       "Content-MD5": z.string().optional().meta({ description: "The MD5 of the bytes in Base64" }),
       "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
       "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
-      "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-      ...repeatable.shape,
+      "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+      ...idempotencyHeader.shape,
       Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
       Expect: z
         .string()
@@ -131,10 +133,10 @@ const describe: Description = {
     },
   },
   responses: {
-    200: documents("Outcome replaced, replicas-changed or unchanged", depositAnswer, recordHeaders),
-    201: documents(
+    200: jsonResponse("Outcome replaced, replicas-changed or unchanged", depositResponse, recordHeaders),
+    201: jsonResponse(
       "Outcome created",
-      depositAnswer,
+      depositResponse,
       recordHeaders.extend({ Location: z.string().meta({ description: "The path of the file" }) }),
     ),
   },

@@ -1,7 +1,7 @@
 import { type Liveness, liveness, type Readiness, readiness } from "../../../../client/wire.ts";
 import type { ApiOptions } from "../../context.ts";
 import { sendJson } from "../../reply.ts";
-import { documents } from "../descriptions.ts";
+import { jsonResponse } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 
 /** `GET /livez`: the process runs and answers. */
@@ -10,9 +10,9 @@ export function livezRoute({ self }: Pick<ApiOptions, "self">): Route {
     method: "get",
     path: "/livez",
     auth: "none",
-    describe: {
+    doc: {
       summary: "Whether the process answers, and which node it is",
-      responses: { 200: documents("It does", liveness) },
+      responses: { 200: jsonResponse("It does", liveness) },
     },
     handle(exchange) {
       const json: Liveness = { live: true, node: self };
@@ -31,9 +31,9 @@ export function readyzRoute({
     method: "get",
     path: "/readyz",
     auth: "none",
-    describe: {
+    doc: {
       summary: "Whether the node should get requests",
-      responses: { 200: documents("It should", readiness), 503: documents("Not yet, and why", readiness) },
+      responses: { 200: jsonResponse("It should", readiness), 503: jsonResponse("Not yet, and why", readiness) },
     },
     handle(exchange) {
       const { ready, reasons } = replication.readiness();

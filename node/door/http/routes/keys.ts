@@ -1,50 +1,50 @@
 import { z } from "zod";
-import { type ClientKey, type ClientKeys, clientKey, clientKeys, madeKey, newKey } from "../../../../client/wire.ts";
+import { type ClientKey, type ClientKeys, clientKey, clientKeys, createdKey, newKey } from "../../../../client/wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import { parseClientId } from "../../../base/ids.ts";
 import type { AccessKey } from "../../../catalog/access-keys.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { keyNotFound } from "../../../depot/access-keys.ts";
-import { addedWith } from "../../../depot/repeated-credentials.ts";
-import { askedBy } from "../../asked.ts";
+import { deriveKeyCredentials } from "../../../depot/repeated-credentials.ts";
+import { requestContextOf } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
-import { keyOf } from "../../headers/idempotency-key.ts";
+import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
 import { isoTime } from "../../iso-time.ts";
-import { sendEmpty, sendJson, sendLongJson } from "../../reply.ts";
+import { sendCompressedJson, sendEmpty, sendJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
-import { documents, repeatable, repeatableSecret } from "../descriptions.ts";
+import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 
 const path = "/v1/keys";
 
 /** The client's further keys: `GET` and `POST /v1/keys`, `DELETE /v1/keys/{id}`. */
-export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[] {
+export function keyRoutes({ service, config, clock }: ApiOptions): readonly Route[] {
   return [
     {
       method: "get",
       path,
       auth: "client",
-      describe: {
+      doc: {
         summary: "List the client's further keys, the oldest first; one that manages none sees itself",
-        responses: { 200: documents("All of them, without their secrets", clientKeys) },
+        responses: { 200: jsonResponse("All of them, without their secrets", clientKeys) },
       },
       async handle(exchange, grant) {
-        const json: ClientKeys = { keys: (await depot.keys(grant)).map(keyJson) };
-        sendLongJson(exchange, json);
+        const json: ClientKeys = { keys: (await service.keys(grant)).map(keyJson) };
+        sendCompressedJson(exchange, json);
       },
     },
     {
       method: "post",
       path,
       auth: "client",
-      describe: {
+      doc: {
         summary: "Make a further key, for some files, some rights or some time; the secret is shown this once",
         request: {
-          headers: repeatableSecret,
+          headers: secretIdempotencyHeader,
           body: jsonBody(newKey),
         },
-        responses: { 201: documents("The new key", madeKey) },
+        responses: { 201: jsonResponse("The new key", createdKey) },
         problems: ["invalid-header", "limit-reached"],
       },
       async handle(exchange, grant) {
@@ -54,10 +54,13 @@ export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[
         if (endsAt !== undefined && endsAt <= clock.wallMs())
           throw new DepositoError("invalid-body", "endsAt is over already: give a later time");
         if (folder !== "") parseFileName(folder);
-        const { key, secret } = await depot.addKey(
+        const { key, secret } = await service.addKey(
           grant,
           { label: label ?? undefined, can, folder, endsAt },
-          { credentials: addedWith(keyOf(request), grant.clientId), hasLeft: () => response.destroyed },
+          {
+            credentials: deriveKeyCredentials(idempotencyKeyOf(request), grant.clientId),
+            isAborted: () => response.destroyed,
+          },
         );
         sendJson(exchange, 201, { ...keyJson(key), secret });
       },
@@ -66,11 +69,11 @@ export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[
       method: "delete",
       path: `${path}/{id}`,
       auth: "client",
-      describe: {
+      doc: {
         summary: "Remove a further key; it opens nothing any more, and what it has under way is cut off",
         request: {
           params: z.object({ id: clientKey.shape.keyId }),
-          headers: repeatable,
+          headers: idempotencyHeader,
         },
         responses: { 204: { description: "It is removed" } },
         problems: ["invalid-header", "key-not-found"],
@@ -79,10 +82,10 @@ export function keyRoutes({ depot, config, clock }: ApiOptions): readonly Route[
         const text = percentDecode(exchange.target.path.slice(`${path}/`.length), "invalid-request");
         const keyId = parseClientId(text);
         if (keyId === undefined) throw keyNotFound(text);
-        await depot.removeKey(
+        await service.removeKey(
           grant,
           keyId,
-          askedBy(exchange, grant, { name: parseFileName(keyId), verb: "remove-key" }),
+          requestContextOf(exchange, grant, { name: parseFileName(keyId), operation: "remove-key" }),
         );
         sendEmpty(exchange, 204);
       },

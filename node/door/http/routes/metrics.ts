@@ -1,47 +1,47 @@
 import { z } from "zod";
-import { addressOf } from "../../attempt-limit.ts";
+import { clientAddressOf } from "../../attempt-limit.ts";
 import type { ApiOptions } from "../../context.ts";
 import type { Exchange } from "../../exchange.ts";
 import { send } from "../../reply.ts";
-import { WaitingLine } from "../../waiting-line.ts";
+import { RequestQueue } from "../../waiting-line.ts";
 import type { Authenticator } from "../authenticator.ts";
-import { everyonesMetrics } from "../everyones-metrics.ts";
+import { publicMetrics } from "../everyones-metrics.ts";
 import type { Route } from "../route.ts";
 
 /** Enough for all scrapers; further requests wait, and take no memory. */
-const line = { atOnce: 64, waiting: 1024 };
+const queueLimits = { concurrency: 64, maxQueued: 1024 };
 
 /** `GET /metrics`: the node's metrics for Prometheus. */
 export function metricsRoute(
   { metrics, config }: Pick<ApiOptions, "metrics" | "config">,
-  authenticator: Pick<Authenticator, "identify">,
+  authenticator: Pick<Authenticator, "authenticate">,
 ): Route {
-  const turns = new WaitingLine(line);
+  const queue = new RequestQueue(queueLimits);
   return {
     method: "get",
     path: "/metrics",
     auth: config.metrics === "admin" ? "operator" : "none",
-    describe: {
+    doc: {
       summary: "Read the node's metrics; numbers of bytes are exact for operators only",
       responses: {
         200: { description: "Prometheus text format", content: { "text/plain": { schema: z.string() } } },
       },
     },
     async handle(exchange: Exchange) {
-      await turns.enter(addressOf(exchange.request), exchange.response);
+      await queue.acquire(clientAddressOf(exchange.request), exchange.response);
       const headers = { "Cache-Control": "no-store", "Content-Type": metrics.contentType };
       const exact = await metrics.metrics();
-      const body = (await isOperator(exchange, authenticator)) ? exact : everyonesMetrics(exact);
+      const body = (await isOperator(exchange, authenticator)) ? exact : publicMetrics(exact);
       send(exchange, { status: 200, headers, body });
     },
   };
 }
 
 /** Other credentials have no effect here: a scraper may send what a proxy before the node asks for. */
-async function isOperator({ request, response }: Exchange, authenticator: Pick<Authenticator, "identify">) {
+async function isOperator({ request, response }: Exchange, authenticator: Pick<Authenticator, "authenticate">) {
   if (!/^bearer /i.test(request.headers.authorization ?? "")) return false;
   try {
-    return (await authenticator.identify(request, response, "operator")).type === "operator";
+    return (await authenticator.authenticate(request, response, "operator")).type === "operator";
   } catch {
     response.removeHeader("WWW-Authenticate");
     return false;

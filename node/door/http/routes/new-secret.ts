@@ -2,38 +2,41 @@ import { z } from "zod";
 import { type RotatedSecret, rotatedSecret } from "../../../../client/wire.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { parseClientId } from "../../../base/ids.ts";
-import { givenWith } from "../../../depot/repeated-credentials.ts";
+import { deriveResetSecret } from "../../../depot/repeated-credentials.ts";
 import type { ApiOptions } from "../../context.ts";
-import { keyOf } from "../../headers/idempotency-key.ts";
+import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
 import { sendJson } from "../../reply.ts";
 import { percentDecode } from "../../target.ts";
-import { documents, repeatableSecret } from "../descriptions.ts";
+import { jsonResponse, secretIdempotencyHeader } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 
-const [before, after] = ["/v1/clients/", "/secret"];
+const [pathPrefix, pathSuffix] = ["/v1/clients/", "/secret"];
 
 /** `POST /v1/clients/{id}/secret`: a new secret for a client that has lost its own. */
-export function newSecretRoute({ depot }: ApiOptions): Route {
+export function resetSecretRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
-    path: `${before}{id}${after}`,
+    path: `${pathPrefix}{id}${pathSuffix}`,
     auth: "operator",
-    describe: {
+    doc: {
       summary: "Give a client that lost its secret a new one; the old one ends at once",
       request: {
         params: z.object({ id: z.string().meta({ description: "The client's id" }) }),
-        headers: repeatableSecret,
+        headers: secretIdempotencyHeader,
       },
-      responses: { 200: documents("The new secret, shown this once", rotatedSecret) },
+      responses: { 200: jsonResponse("The new secret, shown this once", rotatedSecret) },
       problems: ["client-not-found", "invalid-header"],
     },
     async handle(exchange) {
       const { request, response, target } = exchange;
-      const text = percentDecode(target.path.slice(before.length, -after.length), "invalid-request");
+      const text = percentDecode(target.path.slice(pathPrefix.length, -pathSuffix.length), "invalid-request");
       const clientId = parseClientId(text);
       if (clientId === undefined) throw new DepositoError("client-not-found", `no client can have the id '${text}'`);
-      const asked = { secret: givenWith(keyOf(request), clientId), hasLeft: () => response.destroyed };
-      const { secret } = await depot.giveSecret(clientId, asked).catch((error: unknown) => {
+      const options = {
+        secret: deriveResetSecret(idempotencyKeyOf(request), clientId),
+        isAborted: () => response.destroyed,
+      };
+      const { secret } = await service.resetSecret(clientId, options).catch((error: unknown) => {
         if (!hasCode(error, "unauthenticated")) throw error;
         throw new DepositoError("client-not-found", `no client is registered as ${clientId}`, { cause: error });
       });

@@ -13,7 +13,7 @@ export const problemPageRoutes: readonly Route[] = [
     method: "get",
     path: "/problems/{code}",
     auth: "none",
-    describe: {
+    doc: {
       summary: "Read about one kind of problem",
       request: { params: z.object({ code: z.string().meta({ example: "file-not-found" }) }) },
       responses: { 200: { description: "A page", content: html } },
@@ -28,7 +28,7 @@ export const problemPageRoutes: readonly Route[] = [
     method: "get",
     path: "/problems",
     auth: "none",
-    describe: {
+    doc: {
       summary: "Read about every kind of problem",
       responses: { 200: { description: "A page", content: html } },
     },

@@ -12,12 +12,12 @@ import type { FileName } from "../../../catalog/names.ts";
 import { type Publication, type PublicName, parsePublicName } from "../../../catalog/publications.ts";
 import { forbidden } from "../../../depot/allowed.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import type { Asked } from "../../../depot/types.ts";
-import { askedBy } from "../../asked.ts";
+import type { RequestContext } from "../../../depot/types.ts";
+import { requestContextOf } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
 import { sendEmpty, sendJson } from "../../reply.ts";
-import { documents, repeatable } from "../descriptions.ts";
+import { idempotencyHeader, jsonResponse } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 import { s3Url } from "../s3-url.ts";
@@ -28,12 +28,12 @@ const params = z.object({
 });
 
 /** What the client shows to everyone: `GET /v1/public-folders`, `PUT` and `DELETE /v1/public-folders/{name}`. */
-export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
-  const { depot, config } = options;
-  const jsonOf = ({ request }: Exchange, grant: Grant, each: Publication): PublicFolderJson => {
-    const { folder, name, indexPage = null, errorPage = null } = each;
-    const { reads = [], lists = [], aclEpoch } = depot.publications.access(grant, each) ?? {};
-    const url = addressOf(name, s3Url(options, request.headers.host), config.s3?.domains);
+export function publicationRoutes(options: ApiOptions): readonly Route[] {
+  const { service, config } = options;
+  const jsonOf = ({ request }: Exchange, grant: Grant, publication: Publication): PublicFolderJson => {
+    const { folder, name, indexPage = null, errorPage = null } = publication;
+    const { reads = [], lists = [], aclEpoch } = service.publications.access(grant, publication) ?? {};
+    const url = publicUrlOf(name, s3Url(options, request.headers.host), config.s3?.domains);
     const list = lists.includes("");
     const files = reads.includes("*") ? "all" : reads.length > 0 || aclEpoch !== undefined ? "some" : "none";
     return { folder, name, url, files, list, indexPage, errorPage };
@@ -43,13 +43,15 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
       method: "get",
       path,
       auth: "client",
-      describe: {
+      doc: {
         summary: "List the folders that the client shows to everyone",
-        responses: { 200: documents("All of them, in the order of their names", publicFolders) },
+        responses: { 200: jsonResponse("All of them, in the order of their names", publicFolders) },
       },
       async handle(exchange, grant) {
-        const all = await depot.publications.list(grant);
-        const json: PublicFolders = { folders: all.map((each) => jsonOf(exchange, grant, each)) };
+        const publications = await service.publications.list(grant);
+        const json: PublicFolders = {
+          folders: publications.map((publication) => jsonOf(exchange, grant, publication)),
+        };
         sendJson(exchange, 200, json);
       },
     },
@@ -57,60 +59,70 @@ export function publicFolderRoutes(options: ApiOptions): readonly Route[] {
       method: "put",
       path: `${path}/{name}`,
       auth: "client",
-      describe: {
+      doc: {
         summary: "Let everyone read the files of a folder, without credentials",
-        request: { params, headers: repeatable, body: jsonBody(publishing) },
-        responses: { 200: documents("What everyone may do there from now on", publicFolder) },
+        request: { params, headers: idempotencyHeader, body: jsonBody(publishing) },
+        responses: { 200: jsonResponse("What everyone may do there from now on", publicFolder) },
         problems: ["name-taken", "limit-reached", "invalid-header", "precondition-failed"],
       },
       async handle(exchange, grant) {
         const folder = folderOf(exchange);
         const { name, list, indexPage, errorPage } = await readJson(exchange, publishing, config.limits);
-        const standing = (await depot.publications.list(grant)).find((each) => each.folder === folder);
-        const publicName = parsePublicName(name ?? standing?.name ?? folder.slice(0, -1));
+        const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
+        const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
         if (publicName === undefined)
           throw new DepositoError(
             "invalid-body",
             `name: 3 to 63 lower-case letters, digits, dots and hyphens are needed`,
           );
-        const { blocks = [] } = depot.buckets.settings(grant, bucketOf(folder));
+        const { blocks = [] } = service.buckets.settings(grant, bucketOf(folder));
         if (blocks.includes("BlockPublicPolicy") || blocks.includes("RestrictPublicBuckets"))
           throw new DepositoError(
             "forbidden",
             "S3's block of public access to this bucket forbids it: delete that first",
           );
-        const terms = { reads: ["*"], lists: list ? [""] : null, isListedByAcl: null, policy: null };
-        const change = { name: publicName, ...terms, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
-        const said = JSON.stringify([name, list, indexPage, errorPage]);
-        const made = await depot.publications.set(grant, folder, change, askedOf(exchange, grant, folder, said));
-        if (made === undefined) throw forbidden("not publish it: it was unpublished meanwhile");
-        sendJson(exchange, 200, jsonOf(exchange, grant, made));
+        const access = { reads: ["*"], lists: list ? [""] : null, isListedByAcl: null, policy: null };
+        const change = { name: publicName, ...access, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
+        const fingerprint = JSON.stringify([name, list, indexPage, errorPage]);
+        const published = await service.publications.set(
+          grant,
+          folder,
+          change,
+          publishContextOf(exchange, grant, folder, fingerprint),
+        );
+        if (published === undefined) throw forbidden("not publish it: it was unpublished meanwhile");
+        sendJson(exchange, 200, jsonOf(exchange, grant, published));
       },
     },
     {
       method: "delete",
       path: `${path}/{name}`,
       auth: "client",
-      describe: {
+      doc: {
         summary: "Show a folder, and the folders in it, to nobody else any more; their public names are free again",
-        request: { params, headers: repeatable },
+        request: { params, headers: idempotencyHeader },
         responses: { 204: { description: "It is private" } },
       },
       async handle(exchange, grant) {
         const folder = folderOf(exchange);
-        await depot.publications.set(grant, folder, { name: null }, askedOf(exchange, grant, folder, "private"));
+        await service.publications.set(
+          grant,
+          folder,
+          { name: null },
+          publishContextOf(exchange, grant, folder, "private"),
+        );
         sendEmpty(exchange, 204);
       },
     },
   ];
 }
 
-function askedOf(exchange: Exchange, grant: Grant, name: FileName, said: string): Asked {
-  return askedBy(exchange, grant, { name, verb: "set", said });
+function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fingerprint: string): RequestContext {
+  return requestContextOf(exchange, grant, { name, operation: "set", fingerprint });
 }
 
 /** Where everyone finds a folder: at a host of its own where there is a domain for it, so that its pages are ordinary ones. */
-function addressOf(name: PublicName, s3: string | null, [domain]: readonly string[] = []): string | null {
+function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly string[] = []): string | null {
   if (s3 === null) return null;
   const url = new URL(`/${name}/`, s3);
   // No certificate covers hosts of further levels.

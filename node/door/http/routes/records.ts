@@ -11,54 +11,54 @@ import {
   recordQuery,
 } from "../../../../client/wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
-import { roughly } from "../../../base/roughly.ts";
+import { approximateBytes } from "../../../base/roughly.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { fileTag, recordTag } from "../../../catalog/preconditions.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { SearchRequest } from "../../../depot/search.ts";
-import type { EditPlan, ListRequest, PlannedRoom } from "../../../depot/types.ts";
-import { askedBy } from "../../asked.ts";
-import { evaluateRead, lastModifiedMs } from "../../conditions.ts";
+import type { EditPlan, ListRequest, PlannedSpace } from "../../../depot/types.ts";
+import { requestContextOf } from "../../asked.ts";
+import { evaluateReadConditions, lastModifiedMs } from "../../conditions.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
-import { termsIn } from "../../file-terms.ts";
+import { metadataFromJson } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
-import { jsonHeaders, sendJson, sendLong } from "../../reply.ts";
-import { answerInTime } from "../../slow-answer.ts";
-import { longAnswerBytes, WaitingLine } from "../../waiting-line.ts";
-import { documents, fileNameParameter, recordHeaders, repeatable } from "../descriptions.ts";
+import { jsonHeaders, sendCompressed, sendJson } from "../../reply.ts";
+import { respondWithKeepAlive } from "../../slow-answer.ts";
+import { largeResponseBytes, RequestQueue } from "../../waiting-line.ts";
+import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import { recordJson } from "../record-json.ts";
-import { recordList } from "../record-list.ts";
+import { serializeRecordList } from "../record-list.ts";
 import type { Route } from "../route.ts";
-import { sinceDescription } from "../unmodified-since.ts";
+import { unmodifiedSinceDescription } from "../unmodified-since.ts";
 import { readQuery } from "../validation.ts";
-import { asPreferred, preferDescription } from "../wait-preference.ts";
+import { applyWaitPreference, preferDescription } from "../wait-preference.ts";
 
 /** Verification shares the disk's rate with the proofs that deletions wait for, so few requests run at once. */
-const verifying = { atOnce: 4, waiting: 1024 };
+const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
 
 /** `GET /v1/records/{name}`: the record of a file. */
-export function recordRoute({ depot }: ApiOptions): Route {
-  const turns = new WaitingLine(verifying);
+export function recordRoute({ service }: ApiOptions): Route {
+  const queue = new RequestQueue(verifyQueueLimits);
   return {
     method: "get",
     path: "/v1/records/{name}",
     auth: "client",
-    describe: {
+    doc: {
       summary: "Read a file's record; its ETag is the record's, not the file's, and is for If-Match",
       request: {
         params: fileNameParameter,
         query: recordQuery,
         headers: z.object({ "If-Match": z.string().optional() }),
       },
-      responses: { 200: documents("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
+      responses: { 200: jsonResponse("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
     },
     async handle(exchange, grant) {
       const name = fileNameOf(exchange, "/v1/records/");
       const { verify } = readQuery(exchange, recordQuery);
-      const record = await depot.record(grant, name);
+      const record = await service.record(grant, name);
       const etag = recordTag(record.version);
       const { headers } = exchange.request;
       const changedMs = record.updatedAt;
@@ -66,53 +66,57 @@ export function recordRoute({ depot }: ApiOptions): Route {
       const tags = [etag, fileTag(record.blob.sha256)];
       const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
       // The tag does not show whether a cached record is current, because replicas change without a new version.
-      if (evaluateRead(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
+      if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
         throw new DepositoError("precondition-failed", `the record is ${etag} now`);
       if (verify) {
-        const inTurn = turns.enter(grant.clientId, exchange.response).then(() => verified(depot, exchange, record));
-        return await answerInTime(exchange, inTurn, {
+        const verification = queue
+          .acquire(grant.clientId, exchange.response)
+          .then(() => verifyRecord(service, exchange, record));
+        return await respondWithKeepAlive(exchange, verification, {
           headers: jsonHeaders,
-          opening: "",
-          write: ({ json }) => JSON.stringify(json),
+          preamble: "",
+          serialize: ({ json }) => JSON.stringify(json),
           send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
         });
       }
-      sendJson(exchange, 200, recordJson(depot, record), { ETag: etag });
+      sendJson(exchange, 200, recordJson(service, record), { ETag: etag });
     },
   };
 }
 
 /** The record after its replicas were verified; stops when the client leaves. */
-async function verified(depot: ApiOptions["depot"], { response }: Exchange, asked: FileRecord) {
-  const left = new AbortController();
-  const leave = () => left.abort(new DepositoError("upload-aborted", "the client went away"));
-  response.once("close", leave);
-  if (response.destroyed) leave(); // `close` was emitted already
-  const { record, standing } = await depot.verify(asked, left.signal).finally(() => response.off("close", leave));
-  return { json: recordJson({ standing: () => standing }, record), etag: recordTag(record.version) };
+async function verifyRecord(service: ApiOptions["service"], { response }: Exchange, requested: FileRecord) {
+  const disconnect = new AbortController();
+  const onClose = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
+  response.once("close", onClose);
+  if (response.destroyed) onClose(); // `close` was emitted already
+  const { record, health } = await service
+    .verify(requested, disconnect.signal)
+    .finally(() => response.off("close", onClose));
+  return { json: recordJson({ health: () => health }, record), etag: recordTag(record.version) };
 }
 
 /** `PATCH /v1/records/{name}`: changes what is said of a file, not its bytes. */
-export function editRoute({ depot, config }: ApiOptions): Route {
+export function editRoute({ service, config }: ApiOptions): Route {
   return {
     method: "patch",
     path: "/v1/records/{name}",
     auth: "client",
-    describe: {
+    doc: {
       summary: "Change what is said of a file, such as its replica count, or its name",
       request: {
         params: fileNameParameter,
         query: editQuery,
         headers: z.object({
           "If-Match": z.string().optional().meta({ description: 'The record\'s ETag: "v<version>"' }),
-          "If-Unmodified-Since": z.string().optional().meta({ description: sinceDescription }),
-          ...repeatable.shape,
+          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          ...idempotencyHeader.shape,
           Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
         }),
         body: jsonBody(editRequest),
       },
       responses: {
-        200: documents(
+        200: jsonResponse(
           "The record as it is now, or with dryRun what would come of it",
           z.union([fileRecord, editPlan]),
           recordHeaders.partial(),
@@ -132,64 +136,77 @@ export function editRoute({ depot, config }: ApiOptions): Route {
       const name = fileNameOf(exchange, "/v1/records/");
       const { dryRun } = readQuery(exchange, editQuery);
       const preconditions = parsePreconditions(exchange.request.headers);
-      const { name: newText, overwrite, ...terms } = await readJson(exchange, editRequest, config.limits);
+      const { name: newText, overwrite, ...metadata } = await readJson(exchange, editRequest, config.limits);
       const newName = newText === undefined ? undefined : parseFileName(newText);
-      const replacesNone = overwrite === false ? ({ replacesNone: true } as const) : {};
+      const replacesNone = overwrite === false ? ({ noOverwrite: true } as const) : {};
       if (newName !== undefined) exchange.response.locals.files = () => [{ name }, { name: newName }];
-      const said = newName && JSON.stringify([newName, overwrite]);
-      const asked = askedBy(exchange, grant, { name, verb: "edit", said });
-      const request = { ...asked, name, terms: termsIn(terms), newName, ...replacesNone, preconditions };
+      const fingerprint = newName && JSON.stringify([newName, overwrite]);
+      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
+      const request = {
+        ...context,
+        name,
+        metadata: metadataFromJson(metadata),
+        newName,
+        ...replacesNone,
+        preconditions,
+      };
       if (dryRun) {
         await confirm();
-        return sendJson(exchange, 200, editPlanJson(await depot.planEdit(request)));
+        return sendJson(exchange, 200, editPlanJson(await service.planEdit(request)));
       }
       let isCopying = false;
-      const edited = depot.edit({ ...request, confirm, onCopy: () => (isCopying = true) });
-      const work = edited.then((record) => asPreferred(depot, exchange, record));
-      await answerInTime(exchange, work, {
+      const edited = service.edit({ ...request, confirm, onCopy: () => (isCopying = true) });
+      const work = edited.then((record) => applyWaitPreference(service, exchange, record));
+      await respondWithKeepAlive(exchange, work, {
         headers: jsonHeaders,
-        opening: "",
-        mayBegin: () => isCopying,
-        write: ({ record }) => JSON.stringify(recordJson(depot, record)),
+        preamble: "",
+        mayStart: () => isCopying,
+        serialize: ({ record }) => JSON.stringify(recordJson(service, record)),
         send: ({ record, headers }) =>
-          sendJson(exchange, 200, recordJson(depot, record), { ETag: recordTag(record.version), ...headers }),
+          sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version), ...headers }),
       });
     },
   };
 }
 
 function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlan): EditPlanJson {
-  const room = ({ node, roomAfterBytes }: PlannedRoom) => ({
+  const plannedSpaceJson = ({ node, roomAfterBytes }: PlannedSpace) => ({
     node,
-    roomAfter: roomAfterBytes === undefined ? null : roughly(roomAfterBytes),
+    roomAfter: roomAfterBytes === undefined ? null : approximateBytes(roomAfterBytes),
   });
-  return { replicas, bytesToCopy, bytesToFree, copyTo: copyTo.map(room), freeOn: freeOn.map(room) };
+  return {
+    replicas,
+    bytesToCopy,
+    bytesToFree,
+    copyTo: copyTo.map(plannedSpaceJson),
+    freeOn: freeOn.map(plannedSpaceJson),
+  };
 }
 
 /** `GET /v1/records`: the client's files, in name order by UTF-8 bytes. */
-export function listRoute({ depot }: ApiOptions, long: WaitingLine): Route {
+export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue): Route {
   return {
     method: "get",
     path: "/v1/records",
     auth: "client",
-    describe: {
+    doc: {
       summary: "List records in name order",
       request: { query: recordsQuery },
-      responses: { 200: documents("One page", recordPage) },
+      responses: { 200: jsonResponse("One page", recordPage) },
       problems: ["invalid-query"],
     },
     async handle(exchange, grant) {
       const { prefix, delimiter, after, limit, search } = readQuery(exchange, recordsQuery);
       const { response } = exchange;
-      await long.enter(grant.clientId, response, longAnswerBytes);
-      await exchange.pace.next();
-      const hasLeft = () => response.destroyed;
-      const names = { grant, prefix, delimiter, after, limit, hasLeft };
-      const asked: ListRequest | SearchRequest = search === undefined ? names : { ...names, search };
-      const page = await depot.list(asked);
+      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await exchange.throttle.next();
+      const isAborted = () => response.destroyed;
+      const names = { grant, prefix, delimiter, after, limit, isAborted };
+      const listRequest: ListRequest | SearchRequest = search === undefined ? names : { ...names, search };
+      const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
-      const body = recordList(page.records, depot.standings(), rest);
-      sendLong(exchange, { status: 200, headers: jsonHeaders, body });
+      const body = serializeRecordList(page.records, service.healthView(), rest);
+      sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
     },
   };
 }

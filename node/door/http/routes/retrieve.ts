@@ -5,18 +5,18 @@ import { modifiedAtOf } from "../../../catalog/file-changes.ts";
 import { fileTag } from "../../../catalog/preconditions.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import { placeOf } from "../../../depot/history/list.ts";
+import { versionRefOf } from "../../../depot/history/list.ts";
 import type { Retrieval } from "../../../depot/types.ts";
-import { evaluateRead, lastModifiedMs } from "../../conditions.ts";
+import { evaluateReadConditions, lastModifiedMs } from "../../conditions.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
-import { cacheFields, fileFields, isCacheable } from "../../file-facts.ts";
+import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../file-facts.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import { type HeaderList, sendEmpty, varyBy } from "../../reply.ts";
-import { type ChosenBytes, chooseBytes, sendFile } from "../../send-file.ts";
-import { isForShow, policyOf, shownTagOf } from "../../shown-file.ts";
+import { type SelectedRange, selectRange, sendFile } from "../../send-file.ts";
+import { displayTagOf, isBrowserDisplay, securityPolicyOf } from "../../shown-file.ts";
 import { fileHeaders, fileNameParameter, versionNumber } from "../descriptions.ts";
-import type { Description, Route } from "../route.ts";
+import type { Route, RouteDoc } from "../route.ts";
 import { readQuery } from "../validation.ts";
 
 const query = z.strictObject({
@@ -35,29 +35,32 @@ export function retrieveRoutes(options: ApiOptions, metrics: HttpMetrics): reado
     handle: (exchange: Exchange, grant: Grant) => retrieve(options, metrics, exchange, grant),
   } as const;
   return [
-    { ...route, method: "get", describe: describeBytes },
-    { ...route, method: "head", describe: describeHead },
+    { ...route, method: "get", doc: getDoc },
+    { ...route, method: "head", doc: headDoc },
   ];
 }
 
 async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exchange, grant: Grant): Promise<void> {
   const { request, response } = exchange;
-  const beganMs = options.clock.monotonicMs();
+  const startMs = options.clock.monotonicMs();
   const name = fileNameOf(exchange, "/v1/files/");
   const { download, version } = readQuery(exchange, query);
-  const { depot } = options;
+  const { service } = options;
   const retrieval = await (version === undefined
-    ? depot.retrieve(grant, name)
-    : depot.versions.retrieve(grant, { name, version }));
+    ? service.retrieve(grant, name)
+    : service.versions.retrieve(grant, { name, version }));
   const { record } = retrieval;
   const nowMs = options.clock.wallMs();
-  const { bytesTag, shownTag, modifiedMs, validators, representation, disposition, coding } = headersOf(record, nowMs);
-  const tags = isForShow(request.headers) ? ([shownTag] as const) : ([bytesTag, shownTag] as const);
+  const { bytesTag, displayTag, modifiedMs, validators, representation, disposition, coding } = headersOf(
+    record,
+    nowMs,
+  );
+  const tags = isBrowserDisplay(request.headers) ? ([displayTag] as const) : ([bytesTag, displayTag] as const);
   const [etag] = tags;
   // The same name is another file for another client.
   if (isCacheable(record)) varyBy(response, "Authorization");
   if (coding !== undefined) varyBy(response, "Accept-Encoding");
-  switch (evaluateRead(request.headers, { tags, changedMs: modifiedAtOf(record), modifiedMs }, nowMs)) {
+  switch (evaluateReadConditions(request.headers, { tags, changedMs: modifiedAtOf(record), modifiedMs }, nowMs)) {
     case "precondition-failed":
       throw new DepositoError("precondition-failed", `the file is ${etag} now`);
     case "not-modified":
@@ -65,23 +68,23 @@ async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exc
     case "send": {
       const headers = ["ETag", etag, ...representation];
       headers.push("Content-Disposition", download === undefined ? disposition : asAttachment(disposition));
-      if (coding !== undefined && accepts(request, coding)) headers.push("Content-Encoding", coding);
-      const bytes = bytesFor(exchange, retrieval, tags);
-      return sendFile(options, metrics, exchange, { retrieval, bytes, headers, beganMs });
+      if (coding !== undefined && acceptsEncoding(request, coding)) headers.push("Content-Encoding", coding);
+      const bytes = rangeFor(exchange, retrieval, tags);
+      return sendFile(options, metrics, exchange, { retrieval, bytes, headers, startMs });
     }
   }
 }
 
 /** Others get the bytes as they were deposited, without a word that would have them decoded: the library asks so. */
-function accepts(request: Exchange["request"], coding: string): boolean {
+function acceptsEncoding(request: Exchange["request"], coding: string): boolean {
   if (request.headers["accept-encoding"] === undefined) return true;
-  return coding.split(",").every((each) => request.acceptsEncodings(each.trim()) !== false);
+  return coding.split(",").every((encoding) => request.acceptsEncodings(encoding.trim()) !== false);
 }
 
 /** Ranges are for GET only (RFC 9110 §14.2). */
-function bytesFor({ request, response }: Exchange, { record }: Retrieval, tags: readonly string[]): ChosenBytes {
+function rangeFor({ request, response }: Exchange, { record }: Retrieval, tags: readonly string[]): SelectedRange {
   const { sizeBytes } = record.blob;
-  const bytes = chooseBytes(request.method === "GET" ? request.headers : {}, tags, sizeBytes);
+  const bytes = selectRange(request.method === "GET" ? request.headers : {}, tags, sizeBytes);
   if (bytes !== undefined) return bytes;
   response.setHeader("Content-Range", `bytes */${sizeBytes}`);
   throw new DepositoError("range-not-satisfiable", `the file has ${sizeBytes} bytes`);
@@ -90,7 +93,7 @@ function bytesFor({ request, response }: Exchange, { record }: Retrieval, tags: 
 interface FileHeaders {
   readonly bytesTag: string;
   /** The entity tag for browsers that show the file. */
-  readonly shownTag: string;
+  readonly displayTag: string;
   readonly modifiedMs: number;
   /** The header fields of every answer, besides the tag. */
   readonly validators: Readonly<Record<string, string>>;
@@ -103,43 +106,43 @@ interface FileHeaders {
 }
 
 /** The header fields by record, which is the same object until the file changes. */
-const known = new WeakMap<FileRecord, FileHeaders>();
+const headerCache = new WeakMap<FileRecord, FileHeaders>();
 
 function headersOf(record: FileRecord, nowMs: number): FileHeaders {
-  const former = known.get(record);
-  if (former !== undefined) return former;
+  const cached = headerCache.get(record);
+  if (cached !== undefined) return cached;
   const modifiedMs = lastModifiedMs(modifiedAtOf(record));
-  const { "Content-Encoding": coding, "Content-Disposition": disposition, ...fields } = fileFields(record);
+  const { "Content-Encoding": coding, "Content-Disposition": disposition, ...fields } = fileHeadersOf(record);
   const validators = {
     "Last-Modified": new Date(Math.min(modifiedMs, nowMs)).toUTCString(),
-    ...cachingOf(record),
+    ...cachingHeadersOf(record),
   };
   const headers = {
     bytesTag: fileTag(record.blob.sha256),
-    shownTag: shownTagOf(record),
+    displayTag: displayTagOf(record),
     modifiedMs,
     validators,
     representation: Object.entries({
       ...fields,
       ...validators,
-      "Content-Security-Policy": policyOf(record),
+      "Content-Security-Policy": securityPolicyOf(record),
       // A browser adds the stored login of a person to what any page embeds.
       "Cross-Origin-Resource-Policy": "same-origin",
     }).flat(),
-    disposition: disposition === undefined ? inlineAs(record) : String(disposition),
+    disposition: disposition === undefined ? inlineDisposition(record) : String(disposition),
     coding: coding === undefined ? undefined : String(coding),
   };
-  if (modifiedMs <= nowMs) known.set(record, headers);
+  if (modifiedMs <= nowMs) headerCache.set(record, headers);
   return headers;
 }
 
 /** As the file itself has it; otherwise caches ask each time, and shared ones keep nothing. */
-function cachingOf(record: FileRecord): Readonly<Record<string, string>> {
-  return isCacheable(record) ? cacheFields(record) : { "Cache-Control": "private, no-cache" };
+function cachingHeadersOf(record: FileRecord): Readonly<Record<string, string>> {
+  return isCacheable(record) ? cacheHeadersOf(record) : { "Cache-Control": "private, no-cache" };
 }
 
-function inlineAs(record: FileRecord): string {
-  const { name } = placeOf(record);
+function inlineDisposition(record: FileRecord): string {
+  const { name } = versionRefOf(record);
   return contentDisposition(name.slice(name.lastIndexOf("/") + 1), { type: "inline" });
 }
 
@@ -153,12 +156,12 @@ const conditions = z.object({
   "If-Modified-Since": z.string().optional(),
   "If-Unmodified-Since": z.string().optional(),
 });
-const current = { description: "The client's copy is current" };
+const notModified = { description: "The client's copy is current" };
 
-const describeHead = {
+const headDoc = {
   summary: "Describe a file's bytes without sending them",
   request: { params: fileNameParameter, query, headers: conditions },
-  responses: { 200: { description: "As GET would answer", headers: fileHeaders }, 304: current },
+  responses: { 200: { description: "As GET would answer", headers: fileHeaders }, 304: notModified },
   problems: [
     "invalid-name",
     "invalid-header",
@@ -167,12 +170,12 @@ const describeHead = {
     "precondition-failed",
     "not-enough-nodes",
   ],
-} satisfies Description;
+} satisfies RouteDoc;
 
 /** Generators know no ranges of media types. */
 const bytes = { "application/octet-stream": { schema: { type: "string", format: "binary" } } } as const;
 
-const describeBytes: Description = {
+const getDoc: RouteDoc = {
   summary: "Retrieve a file",
   request: {
     params: fileNameParameter,
@@ -192,7 +195,7 @@ const describeBytes: Description = {
       headers: fileHeaders.extend({ "Content-Range": z.string().meta({ example: "bytes 0-499/1234" }) }),
       content: bytes,
     },
-    304: current,
+    304: notModified,
   },
-  problems: [...describeHead.problems, "range-not-satisfiable"],
+  problems: [...headDoc.problems, "range-not-satisfiable"],
 };

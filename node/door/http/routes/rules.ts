@@ -15,11 +15,11 @@ import type { ReplicaCount } from "../../../base/ids.ts";
 import { parseFileName } from "../../../catalog/names.ts";
 import { type FolderRules, keepsOnlyVersions, type RulesChange } from "../../../catalog/rules.ts";
 import type { RulesPlan } from "../../../depot/rules-plan.ts";
-import { askedBy } from "../../asked.ts";
+import { requestContextOf } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { jsonHeaders, sendJson } from "../../reply.ts";
-import { answerInTime } from "../../slow-answer.ts";
-import { documents, repeatable } from "../descriptions.ts";
+import { respondWithKeepAlive } from "../../slow-answer.ts";
+import { idempotencyHeader, jsonResponse } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
 import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
@@ -27,21 +27,21 @@ import { readQuery } from "../validation.ts";
 const dayMs = 86_400_000;
 
 /** The rules of the client's folders: `GET` and `PATCH /v1/rules`. */
-export function rulesRoutes({ depot, config }: ApiOptions): readonly Route[] {
+export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
   return [
     {
       method: "get",
       path,
       auth: "client",
-      describe: {
+      doc: {
         summary: "List the rules of the client's folders",
-        responses: { 200: documents("Every folder that has rules", allRules) },
+        responses: { 200: jsonResponse("Every folder that has rules", allRules) },
       },
       async handle(exchange, grant) {
-        const folders = (await depot.rules.list(grant)).map(rulesJson);
+        const folders = (await service.rules.list(grant)).map(rulesJson);
         // What S3 alone says of a bucket is told there.
-        const json: AllRules = { folders: folders.filter((each) => Object.keys(each).length > 1) };
+        const json: AllRules = { folders: folders.filter((rules) => Object.keys(rules).length > 1) };
         sendJson(exchange, 200, json);
       },
     },
@@ -49,11 +49,11 @@ export function rulesRoutes({ depot, config }: ApiOptions): readonly Route[] {
       method: "patch",
       path,
       auth: "client",
-      describe: {
+      doc: {
         summary: "Change the rules of a folder, for the files that are in it and for later ones",
-        request: { query: editQuery, headers: repeatable, body: jsonBody(rulesEdit) },
+        request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(rulesEdit) },
         responses: {
-          200: documents(
+          200: jsonResponse(
             "The folder's rules, or with dryRun what would come of them now",
             z.union([folderRules, rulesPlan]),
           ),
@@ -65,17 +65,21 @@ export function rulesRoutes({ depot, config }: ApiOptions): readonly Route[] {
         const { folder, ...edit } = await readJson(exchange, rulesEdit, config.limits);
         // Any other prefix must have a rule already, from a lifecycle configuration, and need not be a valid name.
         if (folder.endsWith("/")) parseFileName(folder);
-        if (!/^$|\/$/.test(folder) && (await depot.rules.list(grant)).every((each) => each.folder !== folder))
+        if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
         const change = changeOf(edit);
-        const said = JSON.stringify([folder, change]);
-        const asked = askedBy(exchange, grant, { name: parseFileName("rules"), verb: "set", said });
-        if (!dryRun) return sendJson(exchange, 200, rulesJson(await depot.rules.set(grant, folder, change, asked)));
+        const fingerprint = JSON.stringify([folder, change]);
+        const context = requestContextOf(exchange, grant, {
+          name: parseFileName("rules"),
+          operation: "set",
+          fingerprint,
+        });
+        if (!dryRun) return sendJson(exchange, 200, rulesJson(await service.rules.set(grant, folder, change, context)));
         // All files of the folder are read for it.
-        await answerInTime(exchange, depot.rules.plan(grant, folder, change, asked).then(planJson), {
+        await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
           headers: jsonHeaders,
-          opening: "",
-          write: (plan) => JSON.stringify(plan),
+          preamble: "",
+          serialize: (plan) => JSON.stringify(plan),
           send: (plan) => sendJson(exchange, 200, plan),
         });
       },
@@ -107,8 +111,8 @@ function msOf<T extends number | null | undefined>(days: T): T {
 function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
   const { replicas, later, removeAfterMs, endUploadsMs } = rules;
   // What ends while S3's versions are switched off is kept as the folders around say.
-  const isOfNext = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
-  const keepFormerMs = isOfNext ? rules.keepFormerMs : undefined;
+  const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
+  const keepFormerMs = appliesToNewVersions ? rules.keepFormerMs : undefined;
   return {
     folder,
     ...(replicas && { replicas }),

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { termKeys } from "../../../../client/file-terms.ts";
+import { tusMetadataKeys } from "../../../../client/file-terms.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { Grant } from "../../../depot/grant.ts";
 import type { ApiOptions } from "../../context.ts";
@@ -8,13 +8,13 @@ import { fileBody } from "../../file-body.ts";
 import type { HttpMetrics } from "../../http-metrics.ts";
 import { refuseContentCoding } from "../json-body.ts";
 import type { ProblemCode } from "../problems.ts";
-import type { Description, Route } from "../route.ts";
-import { answerTus, answerTusOptions, type TusRequest, uploadsPath } from "../uploads/tus.ts";
-import { refuseMisplaced } from "../uploads/upload-terms.ts";
+import type { Route, RouteDoc } from "../route.ts";
+import { handleTus, handleTusOptions, type TusRequest, uploadsPath } from "../uploads/tus.ts";
+import { refuseMisplacedHeaders } from "../uploads/upload-terms.ts";
 
 /** `/v1/uploads`: files that are sent in parts, by the tus protocol. */
 export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
-  const answer = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
+  const tusHandler = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
     auth: "client" as const,
     readsConditions: true as const,
     handle: (exchange: Exchange, grant: Grant) =>
@@ -22,18 +22,18 @@ export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonl
   });
   const path = `${uploadsPath}/{id}`;
   return [
-    { method: "post", path: uploadsPath, describe: describeCreation, ...answer(() => "POST") },
+    { method: "post", path: uploadsPath, doc: createDoc, ...tusHandler(() => "POST") },
     {
       method: "options",
       path: uploadsPath,
       auth: "none",
-      describe: describeOptions,
-      handle: (exchange) => answerTusOptions(options, exchange),
+      doc: optionsDoc,
+      handle: (exchange) => handleTusOptions(options, exchange),
     },
-    { method: "patch", path, describe: describePart, ...answer(() => "PATCH") },
-    { method: "head", path, describe: describeState, ...answer(() => "HEAD") },
-    { method: "delete", path, describe: describeRemoval, ...answer(() => "DELETE") },
-    { method: "post", path, describe: describeOverride, ...answer(overriddenMethod) },
+    { method: "patch", path, doc: partDoc, ...tusHandler(() => "PATCH") },
+    { method: "head", path, doc: statusDoc, ...tusHandler(() => "HEAD") },
+    { method: "delete", path, doc: deleteDoc, ...tusHandler(() => "DELETE") },
+    { method: "post", path, doc: overrideDoc, ...tusHandler(overriddenMethod) },
   ];
 }
 
@@ -43,14 +43,14 @@ async function handle(
   { exchange, grant, method }: Pick<TusRequest, "exchange" | "method" | "grant">,
 ): Promise<void> {
   refuseContentCoding(exchange);
-  refuseMisplaced(exchange.request.headers);
+  refuseMisplacedHeaders(exchange.request.headers);
   const body = fileBody(options, exchange);
-  const beganMs = options.clock.monotonicMs();
-  const onDeposited = () => options.tally.deposited(options.clock.monotonicMs() - beganMs - body.awaitedMs);
+  const startMs = options.clock.monotonicMs();
+  const onDeposited = () => options.tally.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
   try {
-    await answerTus(options, { exchange, grant, method, body, onDeposited });
+    await handleTus(options, { exchange, grant, method, body, onDeposited });
   } finally {
-    metrics.fileBytes("in", body.receivedBytes);
+    metrics.countFileBytes("in", body.receivedBytes);
   }
 }
 
@@ -61,17 +61,20 @@ function overriddenMethod({ request }: Exchange): TusRequest["method"] {
   throw new DepositoError("invalid-header", "X-HTTP-Method-Override must be PATCH, DELETE or HEAD here");
 }
 
-const field = (description: string, example?: string) => z.string().meta({ description, ...(example && { example }) });
-const version = field("The version of the tus protocol", "1.0.0").regex(/^1\.0\.0$/);
-const id = z.object({ id: field("As `Location` told it", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a") });
-const checksum = field("The part's digest: sha1, sha256, sha512 or md5, a space, Base64").optional();
-const offset = field("How many bytes need not be sent again");
-const expires = field("When the upload is forgotten unless more comes").optional();
+const headerSchema = (description: string, example?: string) =>
+  z.string().meta({ description, ...(example && { example }) });
+const version = headerSchema("The version of the tus protocol", "1.0.0").regex(/^1\.0\.0$/);
+const id = z.object({ id: headerSchema("As `Location` told it", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a") });
+const checksum = headerSchema("The part's digest: sha1, sha256, sha512 or md5, a space, Base64").optional();
+const offset = headerSchema("How many bytes need not be sent again");
+const expires = headerSchema("When the upload is forgotten unless more comes").optional();
 const deposited = {
-  "Deposito-Outcome": field("Once the file is deposited: created, replaced, replicas-changed or unchanged").optional(),
-  "Deposito-Version": field("Likewise: the version of its record").optional(),
-  ETag: field("Likewise: its entity tag").optional(),
-  "Content-Location": field("Likewise: its path").optional(),
+  "Deposito-Outcome": headerSchema(
+    "Once the file is deposited: created, replaced, replicas-changed or unchanged",
+  ).optional(),
+  "Deposito-Version": headerSchema("Likewise: the version of its record").optional(),
+  ETag: headerSchema("Likewise: its entity tag").optional(),
+  "Content-Location": headerSchema("Likewise: its path").optional(),
 };
 /** Further problems of the request with the last byte. */
 const depositProblems: readonly ProblemCode[] = [
@@ -90,7 +93,7 @@ const partProblems: readonly ProblemCode[] = [
   "checksum-mismatch",
   ...depositProblems,
 ];
-const lookProblems: readonly ProblemCode[] = [
+const lookupProblems: readonly ProblemCode[] = [
   "invalid-header",
   "precondition-failed",
   "upload-not-found",
@@ -98,29 +101,31 @@ const lookProblems: readonly ProblemCode[] = [
 ];
 const part = { "application/offset+octet-stream": { schema: { type: "string", format: "binary" } } } as const;
 
-const describeOptions: Description = {
+const optionsDoc: RouteDoc = {
   summary: "What the tus protocol offers here: version, extensions, checksum algorithms, the largest file",
   responses: {
     204: {
       description: "In its header fields",
       headers: z.object({
         "Tus-Version": version,
-        "Tus-Extension": field("Separated by commas"),
-        "Tus-Checksum-Algorithm": field("Separated by commas"),
-        "Tus-Max-Size": field("Bytes"),
+        "Tus-Extension": headerSchema("Separated by commas"),
+        "Tus-Checksum-Algorithm": headerSchema("Separated by commas"),
+        "Tus-Max-Size": headerSchema("Bytes"),
       }),
     },
   },
 };
 
-const describeCreation: Description = {
+const createDoc: RouteDoc = {
   summary: "Begin to send a file in parts, by the tus protocol; the first part may come with it",
   request: {
     headers: z.object({
       "Tus-Resumable": version,
-      "Upload-Length": field("Bytes of the whole file"),
-      "Upload-Metadata": field(
-        `Pairs of a key and a Base64 value, separated by commas: \`name\`, and if wanted ${Object.values(termKeys)
+      "Upload-Length": headerSchema("Bytes of the whole file"),
+      "Upload-Metadata": headerSchema(
+        `Pairs of a key and a Base64 value, separated by commas: \`name\`, and if wanted ${Object.values(
+          tusMetadataKeys,
+        )
           .map((key) => `\`${key}\``)
           .join(
             ", ",
@@ -135,7 +140,7 @@ const describeCreation: Description = {
     201: {
       description: "It is begun; an empty file is deposited already",
       headers: z.object({
-        Location: field("The path of the upload"),
+        Location: headerSchema("The path of the upload"),
         "Upload-Offset": offset.optional(),
         "Upload-Expires": expires,
         ...deposited,
@@ -145,13 +150,13 @@ const describeCreation: Description = {
   problems: ["invalid-name", ...partProblems],
 };
 
-const describePart = {
+const partDoc = {
   summary: "Send the next part of a file; with the last one the file is deposited, and the answer says what came of it",
   request: {
     params: id,
     headers: z.object({
       "Tus-Resumable": version,
-      "Upload-Offset": field("Where the part begins: as far as the upload stands"),
+      "Upload-Offset": headerSchema("Where the part begins: as far as the upload stands"),
       "Upload-Checksum": checksum,
     }),
     body: { content: part },
@@ -163,9 +168,9 @@ const describePart = {
     },
   },
   problems: ["upload-not-found", "upload-conflict", "upload-unreachable", ...partProblems],
-} satisfies Description;
+} satisfies RouteDoc;
 
-const describeState: Description = {
+const statusDoc: RouteDoc = {
   summary: "Ask how far an upload is; its offset reaches the whole size only once the file is deposited",
   request: { params: id, headers: z.object({ "Tus-Resumable": version }) },
   responses: {
@@ -173,33 +178,33 @@ const describeState: Description = {
       description: "In its header fields",
       headers: z.object({
         "Upload-Offset": offset,
-        "Upload-Length": field("Bytes of the whole file"),
-        "Upload-Metadata": field("As it was sent"),
+        "Upload-Length": headerSchema("Bytes of the whole file"),
+        "Upload-Metadata": headerSchema("As it was sent"),
         "Upload-Expires": expires,
         ...deposited,
       }),
     },
   },
-  problems: [...lookProblems, ...depositProblems],
+  problems: [...lookupProblems, ...depositProblems],
 };
 
-const describeRemoval: Description = {
+const deleteDoc: RouteDoc = {
   summary: "Give an upload up; a file that is deposited already stays",
   request: { params: id, headers: z.object({ "Tus-Resumable": version }) },
   responses: { 204: { description: "It is forgotten" } },
-  problems: lookProblems,
+  problems: lookupProblems,
 };
 
-const describeOverride: Description = {
+const overrideDoc: RouteDoc = {
   summary: "PATCH, HEAD or DELETE for clients that cannot send these",
   request: {
     params: id,
     headers: z.object({
       "Tus-Resumable": version,
-      "X-HTTP-Method-Override": field("The method that is meant", "PATCH"),
+      "X-HTTP-Method-Override": headerSchema("The method that is meant", "PATCH"),
     }),
     body: { content: part },
   },
   responses: { 200: { description: "As HEAD" }, 204: { description: "As PATCH or DELETE" } },
-  problems: describePart.problems,
+  problems: partDoc.problems,
 };

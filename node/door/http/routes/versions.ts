@@ -21,17 +21,22 @@ import type { HistoryEvent as StoredEvent } from "../../../catalog/history/entri
 import { parseFileName } from "../../../catalog/names.ts";
 import { recordTag } from "../../../catalog/preconditions.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import { type ListedVersion, placeOf, type VersionPlace, type VersionsRequest } from "../../../depot/history/list.ts";
-import type { FolderReverted as Reverted } from "../../../depot/history/revert-folder.ts";
-import { askedBy } from "../../asked.ts";
+import {
+  type ListedVersion,
+  type VersionRef,
+  type VersionsRequest,
+  versionRefOf,
+} from "../../../depot/history/list.ts";
+import type { RevertFolderResult as Reverted } from "../../../depot/history/revert-folder.ts";
+import { requestContextOf } from "../../asked.ts";
 import type { ApiOptions } from "../../context.ts";
 import { type Exchange, fileNameOf } from "../../exchange.ts";
 import { isoTime } from "../../iso-time.ts";
-import { jsonHeaders, sendEmpty, sendJson, sendLongJson } from "../../reply.ts";
-import { answerInTime } from "../../slow-answer.ts";
-import { documents, fileNameParameter, recordHeaders, repeatable, versionNumber } from "../descriptions.ts";
+import { jsonHeaders, sendCompressedJson, sendEmpty, sendJson } from "../../reply.ts";
+import { respondWithKeepAlive } from "../../slow-answer.ts";
+import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders, versionNumber } from "../descriptions.ts";
 import { jsonBody, readJson } from "../json-body.ts";
-import { askedOfMany } from "../many/asked-of-many.ts";
+import { batchContextOf } from "../many/asked-of-many.ts";
 import { lockJson, recordJson } from "../record-json.ts";
 import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
@@ -48,104 +53,104 @@ export function versionRoutes(options: ApiOptions): readonly Route[] {
     historyRoute(options),
     revertRoute(options),
     removeRoute(options),
-    folderRoute(options),
+    revertFolderRoute(options),
     purgeRoute(options),
   ];
 }
 
-function listRoute({ depot }: ApiOptions): Route {
+function listRoute({ service }: ApiOptions): Route {
   return {
     method: "get",
     path: "/v1/versions",
     auth: "client",
-    describe: {
+    doc: {
       summary:
         "List former versions of files in name order, the newest of each first; a page may be short and have a next",
       request: { query: versionsQuery },
-      responses: { 200: documents("One page", versionPage) },
+      responses: { 200: jsonResponse("One page", versionPage) },
     },
     async handle(exchange, grant) {
       const { prefix, deleted, after, limit } = readQuery(exchange, versionsQuery);
-      const request = { grant, of: { prefix }, onlyRemoved: deleted, after: placeIn(after), limit };
-      sendLongJson(exchange, await pageOf({ depot }, exchange, request));
+      const request = { grant, of: { prefix }, onlyRemoved: deleted, after: parseCursor(after), limit };
+      sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
     },
   };
 }
 
-function historyRoute({ depot }: ApiOptions): Route {
+function historyRoute({ service }: ApiOptions): Route {
   return {
     method: "get",
     path,
     auth: "client",
-    describe: {
+    doc: {
       summary: "List what a file is and was, the newest first",
       request: { params: fileNameParameter, query: historyQuery },
-      responses: { 200: documents("One page", versionPage) },
+      responses: { 200: jsonResponse("One page", versionPage) },
       problems: ["invalid-name", "file-not-found"],
     },
     async handle(exchange, grant) {
       const name = fileNameOf(exchange, "/v1/versions/");
       const { after, limit } = readQuery(exchange, historyQuery);
-      const request = { grant, of: { name }, onlyRemoved: false, after: placeIn(after), limit };
-      sendLongJson(exchange, await pageOf({ depot }, exchange, request));
+      const request = { grant, of: { name }, onlyRemoved: false, after: parseCursor(after), limit };
+      sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
     },
   };
 }
 
-function revertRoute({ depot, config }: ApiOptions): Route {
+function revertRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
     path,
     auth: "client",
-    describe: {
+    doc: {
       summary: "Give a file the content again that it had before; what it has now becomes a former version",
       request: {
         params: fileNameParameter,
-        headers: repeatable,
+        headers: idempotencyHeader,
         body: jsonBody(revertRequest),
       },
-      responses: { 200: documents("The record as it is now", fileRecord, recordHeaders.pick({ ETag: true })) },
+      responses: { 200: jsonResponse("The record as it is now", fileRecord, recordHeaders.pick({ ETag: true })) },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed", "not-enough-space"],
     },
     async handleAhead(exchange, { grant, confirm }) {
       const name = fileNameOf(exchange, "/v1/versions/");
       const { version: to } = await readJson(exchange, revertRequest, config.limits);
-      const asked = askedBy(exchange, grant, { name, verb: "edit", said: `revert ${to}` });
-      const record = await depot.versions.revert({ ...asked, confirm, name, version: version(to) });
-      sendJson(exchange, 200, recordJson(depot, record), { ETag: recordTag(record.version) });
+      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint: `revert ${to}` });
+      const record = await service.versions.revert({ ...context, confirm, name, version: version(to) });
+      sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
     },
   };
 }
 
-function removeRoute({ depot }: ApiOptions): Route {
+function removeRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
     path,
     auth: "client",
-    describe: {
+    doc: {
       summary: "Delete the history of a name for good, or one version; the current file stays",
-      request: { params: fileNameParameter, query: removalQuery, headers: repeatable },
+      request: { params: fileNameParameter, query: removalQuery, headers: idempotencyHeader },
       responses: { 204: { description: "They are deleted" } },
       problems: ["invalid-name", "invalid-header", "file-not-found"],
     },
     async handle(exchange, grant) {
       const name = fileNameOf(exchange, "/v1/versions/");
       const { version: one } = readQuery(exchange, removalQuery);
-      await depot.versions.remove({ ...askedOfMany(exchange, grant, { one }), name, version: one });
+      await service.versions.remove({ ...batchContextOf(exchange, grant, { one }), name, version: one });
       sendEmpty(exchange, 204);
     },
   };
 }
 
-function folderRoute({ depot, config, clock }: ApiOptions): Route {
+function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/reverts",
     auth: "client",
-    describe: {
+    doc: {
       summary: "Give the files of a folder the content again that they had at a time; ask again until there is no next",
-      request: { query: editQuery, headers: repeatable, body: jsonBody(folderRevertRequest) },
-      responses: { 200: documents("What came of a part of the files, or with dryRun would come", folderReverted) },
+      request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(folderRevertRequest) },
+      responses: { 200: jsonResponse("What came of a part of the files, or with dryRun would come", folderReverted) },
       problems: ["invalid-name", "invalid-header", "not-enough-space"],
     },
     async handle(exchange, grant) {
@@ -157,21 +162,21 @@ function folderRoute({ depot, config, clock }: ApiOptions): Route {
         after,
       } = await readJson(exchange, folderRevertRequest, config.limits);
       const from = after === undefined ? undefined : parseFileName(after);
-      const asked = askedOfMany(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
+      const context = batchContextOf(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
       const planned = isDryRun ? { plannedAt: isoTime(clock.wallMs()) } : {};
-      const work = depot.versions.revertFolder({
-        ...asked,
+      const work = service.versions.revertFolder({
+        ...context,
         folder,
         isExact,
         to: Date.parse(to),
         after: from,
         isDryRun,
       });
-      const answer = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
-      await answerInTime(exchange, answer, {
+      const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
+      await respondWithKeepAlive(exchange, result, {
         headers: jsonHeaders,
-        opening: "",
-        write: (json) => JSON.stringify(json),
+        preamble: "",
+        serialize: (json) => JSON.stringify(json),
         send: (json) => sendJson(exchange, 200, json),
       });
     },
@@ -194,31 +199,31 @@ function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince,
   };
 }
 
-function purgeRoute({ depot, config }: ApiOptions): Route {
+function purgeRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/purges",
     auth: "client",
-    describe: {
+    doc: {
       summary:
         "Delete the histories in a folder for good; current files and locked versions stay. Ask again until there is no next",
-      request: { headers: repeatable, body: jsonBody(purgeRequest) },
-      responses: { 200: documents("What was deleted in a part of the folder", purged) },
+      request: { headers: idempotencyHeader, body: jsonBody(purgeRequest) },
+      responses: { 200: jsonResponse("What was deleted in a part of the folder", purged) },
       problems: ["invalid-name", "invalid-header"],
     },
     async handle(exchange, grant) {
       const { prefix, after } = await readJson(exchange, purgeRequest, config.limits);
-      const asked = askedOfMany(exchange, grant, [prefix, after]);
-      const work = depot.versions.purgeFolder({
-        ...asked,
+      const context = batchContextOf(exchange, grant, [prefix, after]);
+      const work = service.versions.purgeFolder({
+        ...context,
         prefix,
         after: after === undefined ? undefined : parseFileName(after),
       });
-      const answer = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
-      await answerInTime(exchange, answer, {
+      const result = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
+      await respondWithKeepAlive(exchange, result, {
         headers: jsonHeaders,
-        opening: "",
-        write: (json) => JSON.stringify(json),
+        preamble: "",
+        serialize: (json) => JSON.stringify(json),
         send: (json) => sendJson(exchange, 200, json),
       });
     },
@@ -226,21 +231,21 @@ function purgeRoute({ depot, config }: ApiOptions): Route {
 }
 
 async function pageOf(
-  { depot }: Pick<ApiOptions, "depot">,
+  { service }: Pick<ApiOptions, "service">,
   { response }: Exchange,
   request: VersionsRequest,
 ): Promise<VersionPage> {
-  const { versions, events, next } = await depot.versions.list({ ...request, hasLeft: () => response.destroyed });
-  const shown = events.flatMap((event) => eventJson(request.grant, event) ?? []);
+  const { versions, events, next } = await service.versions.list({ ...request, isAborted: () => response.destroyed });
+  const visibleEvents = events.flatMap((event) => eventJson(request.grant, event) ?? []);
   return {
     versions: versions.map(versionJson),
-    ...(shown.length > 0 && { events: shown }),
+    ...(visibleEvents.length > 0 && { events: visibleEvents }),
     next: next === undefined ? null : `${next.version}/${next.name}`,
   };
 }
 
 /** What `pageOf` wrote as `next`. @throws {DepositoError} `invalid-name` */
-function placeIn(after: string | undefined): VersionPlace | undefined {
+function parseCursor(after: string | undefined): VersionRef | undefined {
   if (after === undefined) return undefined;
   const slash = after.indexOf("/");
   return { version: version(Number(after.slice(0, slash))), name: parseFileName(after.slice(slash + 1)) };
@@ -248,16 +253,16 @@ function placeIn(after: string | undefined): VersionPlace | undefined {
 
 /** The delete marker that S3 shows for a move is left out: the move itself is listed. */
 function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
-  const facts = { name: event.name, version: event.position, at: isoTime(event.at) };
-  if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...facts } : undefined;
+  const fields = { name: event.name, version: event.position, at: isoTime(event.at) };
+  if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...fields } : undefined;
   const { name: to } = event.to;
-  return { type: "moved", ...facts, since: isoTime(event.since), ...(grant.reaches(to) && { to }) };
+  return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.covers(to) && { to }) };
 }
 
 function versionJson({ record, keptUntil }: ListedVersion): FileVersion {
   const { blob, contentType, ended } = record;
   return {
-    ...placeOf(record),
+    ...versionRefOf(record),
     size: blob.sizeBytes,
     sha256: blob.sha256,
     contentType,

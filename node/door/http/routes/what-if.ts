@@ -3,26 +3,26 @@ import { DepositoError } from "../../../base/errors.ts";
 import { parseNodeId } from "../../../base/ids.ts";
 import type { FilesAtRisk } from "../../../upkeep/risk-survey.ts";
 import type { ApiOptions } from "../../context.ts";
-import { sendLongJson } from "../../reply.ts";
-import { WaitingLine } from "../../waiting-line.ts";
-import { documents } from "../descriptions.ts";
+import { sendCompressedJson } from "../../reply.ts";
+import { RequestQueue } from "../../waiting-line.ts";
+import { jsonResponse } from "../descriptions.ts";
 import type { Route } from "../route.ts";
 import { readQuery } from "../validation.ts";
 
 /** All records of a client may be read for it. */
-const line = { atOnce: 2, waiting: 1024 };
+const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
 /** `GET /v1/cluster/what-if`: a client's own files, or for operators the number of all. */
-export function whatIfRoute({ depot }: ApiOptions): Route {
-  const turns = new WaitingLine(line);
+export function whatIfRoute({ service }: ApiOptions): Route {
+  const queue = new RequestQueue(queueLimits);
   return {
     method: "get",
     path: "/v1/cluster/what-if",
     auth: "either",
-    describe: {
+    doc: {
       summary: "Foresee which files would be out of reach, at risk or lost if some nodes were switched off",
       request: { query: whatIfQuery },
-      responses: { 200: documents("The client's own files, or everybody's", whatIf) },
+      responses: { 200: jsonResponse("The client's own files, or everybody's", whatIf) },
       problems: ["node-not-found"],
     },
     async handle(exchange, grant) {
@@ -33,16 +33,16 @@ export function whatIfRoute({ depot }: ApiOptions): Route {
           if (node === undefined) throw new DepositoError("node-not-found", `no node can have the id '${text}'`);
           return node;
         });
-      if (grant !== undefined) await turns.enter(grant.clientId, exchange.response);
-      const foreseen = await depot.whatIf({ grant, nodes, hasLeft: () => exchange.response.destroyed });
+      if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);
+      const forecast = await service.whatIf({ grant, nodes, isAborted: () => exchange.response.destroyed });
       const json: WhatIfJson = {
         nodes,
-        majority: foreseen.hasMajority,
-        files: sumsJson(foreseen.files),
-        folders: [...foreseen.folders].map(([prefix, files]) => ({ prefix, ...sumsJson(files) })),
-        names: [...foreseen.names],
+        majority: forecast.hasMajority,
+        files: sumsJson(forecast.files),
+        folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...sumsJson(files) })),
+        names: [...forecast.names],
       };
-      sendLongJson(exchange, json);
+      sendCompressedJson(exchange, json);
     },
   };
 }

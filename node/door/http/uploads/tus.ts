@@ -9,14 +9,14 @@ import type { ApiOptions } from "../../context.ts";
 import { type Exchange, filePath } from "../../exchange.ts";
 import { sendEmpty } from "../../reply.ts";
 import type { UploadBody } from "../../upload-body.ts";
-import { ClientUploads, tusExtensions } from "./client-uploads.ts";
-import { refuseGarbled, uploadName } from "./upload-terms.ts";
+import { TusStore, tusExtensions } from "./client-uploads.ts";
+import { requireUtf8Metadata, uploadName } from "./upload-terms.ts";
 
 export const uploadsPath = "/v1/uploads";
 const version = "1.0.0";
 const partType = "application/offset+octet-stream";
 /** A client that was answered before its file is deposited has left if it does not come back within this time. */
-const returnsWithinMs = 60_000;
+const reconnectTimeoutMs = 60_000;
 
 export interface TusRequest {
   readonly exchange: Exchange;
@@ -32,7 +32,7 @@ export interface TusRequest {
  * and the result of the deposit. Its locks are not used, because they would hold for one node only.
  * @throws {DepositoError}
  */
-export async function answerTus({ depot, config }: ApiOptions, request: TusRequest): Promise<void> {
+export async function handleTus({ service, config }: ApiOptions, request: TusRequest): Promise<void> {
   const { exchange, grant, method, body, onDeposited } = request;
   const { headers } = exchange.request;
   exchange.response.setHeader("Tus-Resumable", version);
@@ -45,19 +45,19 @@ export async function answerTus({ depot, config }: ApiOptions, request: TusReque
   }
   if (method === "PATCH" && headers["content-type"] !== partType)
     throw new DepositoError("unsupported-media-type", `a part must be sent as Content-Type: ${partType}`);
-  refuseGarbled(headers["upload-metadata"]);
-  const left = new AbortController();
-  const leave = () => left.abort(new DepositoError("upload-aborted", "the client went away"));
-  const received = remembering(body);
-  const datastore = new ClientUploads({
-    uploads: depot.uploads,
+  requireUtf8Metadata(headers["upload-metadata"]);
+  const disconnect = new AbortController();
+  const abort = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
+  const received = captureFailure(body);
+  const datastore = new TusStore({
+    uploads: service.uploads,
     grant,
     offset: headers["upload-offset"] === undefined ? undefined : Number(headers["upload-offset"]),
     checksum: parseChecksum(headers),
     bytes: received.bytes,
     arrivedBytes: () =>
       exchange.request.complete ? Number(headers["content-length"] ?? body.receivedBytes) : undefined,
-    left: left.signal,
+    signal: disconnect.signal,
     clock: exchange.clock,
     // The library names the method in a header field, and knows by itself how long waiting is worth while.
     mayWait: exchange.request.method !== "POST",
@@ -67,8 +67,8 @@ export async function answerTus({ depot, config }: ApiOptions, request: TusReque
   exchange.response.once("close", () => {
     // A part that broke off is kept, and the client continues after it.
     if (!exchange.request.complete) return;
-    if (datastore.comesBack) exchange.clock.after(returnsWithinMs, leave);
-    else leave();
+    if (datastore.respondedEarly) exchange.clock.after(reconnectTimeoutMs, abort);
+    else abort();
   });
   const server = new Server({
     path: uploadsPath,
@@ -83,17 +83,20 @@ export async function answerTus({ depot, config }: ApiOptions, request: TusReque
       throw received.failure() ?? translate(error, datastore.state, config.limits.maxFileBytes);
     },
   });
-  const reply = await server.handleWeb(
+  const tusResponse = await server.handleWeb(
     // Without the body, of which the package would keep several pieces in memory.
-    new Request(`http://node${exchange.target.path}`, { method, headers: headersOfProtocol(headers) }),
+    new Request(`http://node${exchange.target.path}`, { method, headers: tusRequestHeaders(headers) }),
   );
   if (received.failure() !== undefined) throw received.failure();
-  if (reply.status >= 400) throw new DepositoError("invalid-header", (await reply.text()).trim());
-  sendEmpty(exchange, reply.status, { ...headersOf(reply), ...headersOfState(datastore.state) });
+  if (tusResponse.status >= 400) throw new DepositoError("invalid-header", (await tusResponse.text()).trim());
+  sendEmpty(exchange, tusResponse.status, {
+    ...tusResponseHeaders(tusResponse),
+    ...uploadStateHeaders(datastore.state),
+  });
 }
 
 /** Answers `OPTIONS` with the supported versions and extensions. */
-export function answerTusOptions({ config }: ApiOptions, exchange: Exchange): void {
+export function handleTusOptions({ config }: ApiOptions, exchange: Exchange): void {
   sendEmpty(exchange, 204, {
     Allow: "POST, OPTIONS",
     "Tus-Resumable": version,
@@ -120,7 +123,7 @@ function parseChecksum(headers: IncomingHttpHeaders): PartChecksum | undefined {
  * The body without its failure, so that all bytes that arrived are kept; `failure` returns it afterwards. A client that paused too long
  * is told to ask where to go on: after 408 tus clients never try again.
  */
-function remembering(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; failure: () => unknown } {
+function captureFailure(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; failure: () => unknown } {
   let failure: unknown;
   async function* bytes(): AsyncGenerator<Uint8Array> {
     try {
@@ -135,18 +138,18 @@ function remembering(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; fail
 }
 
 /** Drops the fields of proxies, with which the package would build addresses, and fails at repeated ones. */
-function headersOfProtocol(headers: IncomingHttpHeaders): Record<string, string> {
-  const isOfProtocol = ([name]: [string, unknown]) => /^(?:tus-|upload-|content-(?:type|length)$)/.test(name);
-  return Object.fromEntries(Object.entries(headers).filter(isOfProtocol)) as Record<string, string>;
+function tusRequestHeaders(headers: IncomingHttpHeaders): Record<string, string> {
+  const isTusHeader = ([name]: [string, unknown]) => /^(?:tus-|upload-|content-(?:type|length)$)/.test(name);
+  return Object.fromEntries(Object.entries(headers).filter(isTusHeader)) as Record<string, string>;
 }
 
 /** Only the protocol's own header fields, since the package would allow every origin. */
-function headersOf({ headers }: Response): Record<string, string> {
+function tusResponseHeaders({ headers }: Response): Record<string, string> {
   return Object.fromEntries([...headers].filter(([name]) => /^(location|cache-control|upload-.*)$/.test(name)));
 }
 
 /** When the upload expires; or, once the file is deposited, the header fields of an answer to `PUT`. */
-function headersOfState(state: UploadState | undefined): Record<string, string | number> {
+function uploadStateHeaders(state: UploadState | undefined): Record<string, string | number> {
   if (state === undefined) return {};
   const { end, expiresAt, metadata } = state;
   if (end?.type !== "deposited") return { "Upload-Expires": new Date(expiresAt).toUTCString() };

@@ -1,11 +1,11 @@
 import { isUtf8 } from "node:buffer";
-import { type TermName, termKeys } from "../../../../client/file-terms.ts";
+import { type MetadataField, tusMetadataKeys } from "../../../../client/file-terms.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
 import { isDerivedType } from "../../../base/media-type.ts";
 import { type FileName, parseFileName } from "../../../catalog/names.ts";
-import type { UploadFacts } from "../../../storage/uploads/upload-record.ts";
-import { namesByField, termsInTexts } from "../../file-terms.ts";
+import type { UploadInfo } from "../../../storage/uploads/upload-record.ts";
+import { metadataFromStrings, metadataNameByHeader } from "../../file-terms.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { parseIdempotencyKey } from "../../headers/idempotency-key.ts";
 
@@ -17,39 +17,39 @@ export type UploadMetadata = Readonly<Record<string, string | null>>;
  * clients by default. Others are kept and returned, without any effect.
  * @throws {DepositoError} `invalid-name`, `invalid-header`
  */
-export function uploadTerms(metadata: UploadMetadata): Omit<UploadFacts, "clientId" | "sizeBytes" | "metadata"> {
-  const said = saidIn(metadata);
+export function parseUploadMetadata(metadata: UploadMetadata): Omit<UploadInfo, "clientId" | "sizeBytes" | "metadata"> {
+  const lookup = metadataReader(metadata);
   const name = uploadName(metadata);
-  const guessed = said("filetype", "type");
+  const guessed = lookup("filetype", "type");
   // A type that a browser derived from the name alone is worse than one found by the bytes.
   const type = guessed === undefined || isDerivedType(name, guessed) ? undefined : guessed;
-  const textOf = (term: TermName) => {
-    if (term === "replicas") return said(termKeys[term]);
-    if (term === "contentType") return said(termKeys[term]) ?? type;
+  const textOf = (field: MetadataField) => {
+    if (field === "replicas") return lookup(tusMetadataKeys[field]);
+    if (field === "contentType") return lookup(tusMetadataKeys[field]) ?? type;
     // An empty one removes what the file has, as in a header field.
-    const text = metadata[termKeys[term]];
+    const text = metadata[tusMetadataKeys[field]];
     return text === null ? "" : text;
   };
   return {
     name,
-    ...termsInTexts(textOf, (term) => `Upload-Metadata: ${termKeys[term]}`),
-    sha256: sha256Of(said("sha256")),
-    key: parseIdempotencyKey(said("idempotencyKey")),
-    preconditions: parsePreconditions({ "if-match": said("ifMatch"), "if-none-match": said("ifNoneMatch") }),
+    ...metadataFromStrings(textOf, (field) => `Upload-Metadata: ${tusMetadataKeys[field]}`),
+    sha256: sha256Of(lookup("sha256")),
+    key: parseIdempotencyKey(lookup("idempotencyKey")),
+    preconditions: parsePreconditions({ "if-match": lookup("ifMatch"), "if-none-match": lookup("ifNoneMatch") }),
   };
 }
 
 /** The name alone. @throws {DepositoError} `invalid-name` */
 export function uploadName(metadata: UploadMetadata): FileName {
-  const said = saidIn(metadata);
-  const name = said("name", "filename");
+  const lookup = metadataReader(metadata);
+  const name = lookup("name", "filename");
   if (name === undefined)
     throw new DepositoError("invalid-name", "Upload-Metadata must have the file's name: name <base64 of it>");
-  return parseFileName(folderOf(said("relativePath"), name) + name);
+  return parseFileName(folderOf(lookup("relativePath"), name) + name);
 }
 
 /** Gives the first of the keys that has a value. */
-function saidIn(metadata: UploadMetadata): (...keys: readonly string[]) => string | undefined {
+function metadataReader(metadata: UploadMetadata): (...keys: readonly string[]) => string | undefined {
   return (...keys) => keys.map((key) => metadata[key]).find((text) => text) ?? undefined;
 }
 
@@ -69,7 +69,7 @@ function malformed(key: string, what: string): DepositoError {
 }
 
 /** Header fields of `PUT /v1/files/{name}`, and what an upload has instead. */
-const misplaced = {
+const misplacedHeaders = {
   "if-match": "ifMatch in Upload-Metadata",
   "if-none-match": "ifNoneMatch in Upload-Metadata",
   "if-unmodified-since": "ifMatch in Upload-Metadata",
@@ -78,7 +78,7 @@ const misplaced = {
   "content-md5": "Upload-Checksum",
   digest: "Upload-Checksum",
   ...Object.fromEntries(
-    Object.entries(namesByField).map(([field, name]) => [field, `${termKeys[name]} in Upload-Metadata`]),
+    Object.entries(metadataNameByHeader).map(([field, name]) => [field, `${tusMetadataKeys[name]} in Upload-Metadata`]),
   ),
 };
 
@@ -86,8 +86,8 @@ const misplaced = {
  * Refuses header fields that would have no effect, except `Idempotency-Key`, which programs send with every request.
  * @throws {DepositoError} `invalid-header`
  */
-export function refuseMisplaced(headers: Readonly<Record<string, unknown>>): void {
-  for (const [field, instead] of Object.entries(misplaced))
+export function refuseMisplacedHeaders(headers: Readonly<Record<string, unknown>>): void {
+  for (const [field, instead] of Object.entries(misplacedHeaders))
     if (headers[field] !== undefined)
       throw new DepositoError("invalid-header", `${field} has no effect on an upload: say it as ${instead}`);
 }
@@ -96,7 +96,7 @@ export function refuseMisplaced(headers: Readonly<Record<string, unknown>>): voi
  * Refuses values that are not UTF-8, which would be kept as another text. Other malformed fields are left to the protocol.
  * @throws {DepositoError} `invalid-header`
  */
-export function refuseGarbled(field: string | readonly string[] | undefined): void {
+export function requireUtf8Metadata(field: string | readonly string[] | undefined): void {
   for (const pair of String(field ?? "").split(",")) {
     const [key = "", value = ""] = pair.split(" ");
     if (!isUtf8(Buffer.from(value, "base64"))) throw malformed(key, "UTF-8 in Base64");

@@ -3,7 +3,7 @@ import { S3Error } from "../errors.ts";
 import { parseStrictJson } from "../strict-json.ts";
 
 /** What the owner of a bucket lets a form do; signed, and carried by the form itself. */
-export interface Policy {
+export interface PostPolicy {
   /** What each field of the form must be, by its name in lower case. */
   readonly conditions: readonly Condition[];
   readonly minBytes: number;
@@ -12,7 +12,7 @@ export interface Policy {
 
 interface Condition {
   readonly field: string;
-  readonly how: "eq" | "starts-with";
+  readonly operator: "eq" | "starts-with";
   readonly value: string;
 }
 
@@ -26,59 +26,62 @@ const conditionSchema = z.union([z.tuple([scalar, scalar, scalar]), z.record(z.s
 const policySchema = z.strictObject({ expiration: z.string(), conditions: z.array(conditionSchema) });
 
 /** Fields that carry the proof or the file, or what its bytes are held against, and need no condition. */
-const free = /^(?:file|policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*|content-md5|x-amz-checksum-.*)$/;
+const exemptFields =
+  /^(?:file|policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*|content-md5|x-amz-checksum-.*)$/;
 
 /** @throws {S3Error} `InvalidPolicyDocument`; `AccessDenied`: it has expired */
-export function parsePolicy(encoded: string, nowMs: number): Policy {
-  const { data, error } = policySchema.safeParse(parseStrictJson(Buffer.from(encoded, "base64").toString(), invalid));
+export function parsePostPolicy(encoded: string, nowMs: number): PostPolicy {
+  const { data, error } = policySchema.safeParse(
+    parseStrictJson(Buffer.from(encoded, "base64").toString(), invalidPolicy),
+  );
   if (data === undefined)
-    throw invalid(`${error.issues[0]?.path.join(".") || "the policy"}: ${error.issues[0]?.message}`);
+    throw invalidPolicy(`${error.issues[0]?.path.join(".") || "the policy"}: ${error.issues[0]?.message}`);
   const { expiration, conditions } = data;
   const expiresMs = isoTime.test(expiration) ? Date.parse(expiration) : Number.NaN;
-  if (Number.isNaN(expiresMs)) throw invalid("its expiration is no time");
+  if (Number.isNaN(expiresMs)) throw invalidPolicy("its expiration is no time");
   if (nowMs > expiresMs) throw new S3Error("AccessDenied", "Invalid according to Policy: Policy expired.");
   let [minBytes, maxBytes] = [0, Number.POSITIVE_INFINITY];
-  const read: Condition[] = [];
+  const parsed: Condition[] = [];
   for (const condition of conditions) {
     if (Array.isArray(condition) && condition[0].toLowerCase() === "content-length-range") {
-      minBytes = Math.max(minBytes, sizeOf(condition[1]));
-      maxBytes = Math.min(maxBytes, sizeOf(condition[2]));
-    } else read.push(...conditionsOf(condition));
+      minBytes = Math.max(minBytes, parseSize(condition[1]));
+      maxBytes = Math.min(maxBytes, parseSize(condition[2]));
+    } else parsed.push(...parseCondition(condition));
   }
-  return { conditions: read, minBytes, maxBytes };
+  return { conditions: parsed, minBytes, maxBytes };
 }
 
-function sizeOf(value: string): number {
+function parseSize(value: string): number {
   const size = Number(value);
-  if (!Number.isSafeInteger(size) || size < 0) throw invalid("a content-length-range has a size that is none");
+  if (!Number.isSafeInteger(size) || size < 0) throw invalidPolicy("a content-length-range has a size that is none");
   return size;
 }
 
-function conditionsOf(condition: z.infer<typeof conditionSchema>): readonly Condition[] {
+function parseCondition(condition: z.infer<typeof conditionSchema>): readonly Condition[] {
   if (Array.isArray(condition)) {
-    const [how, field, value] = condition;
-    const name = how.toLowerCase();
+    const [operator, field, value] = condition;
+    const name = operator.toLowerCase();
     if ((name !== "eq" && name !== "starts-with") || !field.startsWith("$"))
-      throw invalid("a condition is neither eq nor starts-with of a $field");
-    return [{ how: name, field: field.slice(1).toLowerCase(), value }];
+      throw invalidPolicy("a condition is neither eq nor starts-with of a $field");
+    return [{ operator: name, field: field.slice(1).toLowerCase(), value }];
   }
-  if (Object.keys(condition).length === 0) throw invalid("a condition is empty");
-  return Object.entries(condition).map(([field, value]) => ({ how: "eq", field: field.toLowerCase(), value }));
+  if (Object.keys(condition).length === 0) throw invalidPolicy("a condition is empty");
+  return Object.entries(condition).map(([field, value]) => ({ operator: "eq", field: field.toLowerCase(), value }));
 }
 
-function invalid(why: string): S3Error {
-  return new S3Error("InvalidPolicyDocument", `Invalid Policy: ${why}`);
+function invalidPolicy(reason: string): S3Error {
+  return new S3Error("InvalidPolicyDocument", `Invalid Policy: ${reason}`);
 }
 
 /** @throws {S3Error} `AccessDenied`: a field is another than the policy wants, or one of which it says nothing */
-export function checkFields({ conditions }: Policy, fields: ReadonlyMap<string, string>): void {
-  for (const { field, how, value } of conditions) {
-    const given = fields.get(field);
-    const holds = how === "eq" ? given === value : given?.startsWith(value);
-    if (holds !== true)
+export function checkFields({ conditions }: PostPolicy, fields: ReadonlyMap<string, string>): void {
+  for (const { field, operator, value } of conditions) {
+    const actual = fields.get(field);
+    const isSatisfied = operator === "eq" ? actual === value : actual?.startsWith(value);
+    if (isSatisfied !== true)
       throw new S3Error("AccessDenied", `Invalid according to Policy: Policy Condition failed: ${field}`);
   }
   for (const field of fields.keys())
-    if (!free.test(field) && conditions.every((condition) => condition.field !== field))
+    if (!exemptFields.test(field) && conditions.every((condition) => condition.field !== field))
       throw new S3Error("AccessDenied", `Invalid according to Policy: Extra input fields: ${field}`);
 }

@@ -38,8 +38,8 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
     }
     const source = Readable.from(bytes, { objectMode: false });
     let readBytes = 0;
-    const count = (piece: Uint8Array) => {
-      readBytes += piece.byteLength;
+    const count = (chunk: Uint8Array) => {
+      readBytes += chunk.byteLength;
       if (readBytes <= maxBytesBeforeFile) return;
       malformed(new Error(`its file does not begin within ${maxBytesBeforeFile} bytes`));
       source.destroy();
@@ -57,7 +57,7 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
       // A connection that breaks must end the file, too, and not look like its end.
       source.on("error", (error) => file.destroy(error));
       // The parser tells of a form that ends early, and then ends the file as if it were whole. It may not be read yet.
-      file.on("error", () => file.destroy(endedEarly()));
+      file.on("error", () => file.destroy(truncatedForm()));
       if (fileName.length <= maxFileNameLength) return resolve({ fields, fileName, fileType, file });
       malformed(new Error(`the name of its file has more than ${maxFileNameLength} characters`));
       source.destroy();
@@ -71,6 +71,6 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
   });
 }
 
-function endedEarly(): Error {
-  return new S3Error("IncompleteBody", "the form ended in the middle of its file").toDepot();
+function truncatedForm(): Error {
+  return new S3Error("IncompleteBody", "the form ended in the middle of its file").toServiceError();
 }

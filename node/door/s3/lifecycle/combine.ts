@@ -1,12 +1,12 @@
-import type { FolderRules, LaterCount, Rules } from "../../../catalog/rules.ts";
+import type { AgedReplicaCount, FolderRules, Rules } from "../../../catalog/rules.ts";
 
-export const times = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
-export const kinds = [...times, "later"] as const;
+export const durationKinds = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
+export const ruleKinds = [...durationKinds, "later"] as const;
 /** The kinds of rules that a lifecycle can express. */
-export type Kinds = Pick<Rules, (typeof kinds)[number]>;
+export type LifecycleActions = Pick<Rules, (typeof ruleKinds)[number]>;
 
 /** Of each kind, the least of all rules that apply to a folder. */
-interface Least extends Kinds {
+interface Minimums extends LifecycleActions {
   /** Whether a single rule has both the least time and the least count of `later`. */
   readonly isOneTransition?: boolean;
 }
@@ -19,25 +19,28 @@ interface Least extends Kinds {
  */
 export function walkFolders(
   rules: readonly FolderRules[],
-  visit: (folder: string, combined: Kinds, own: readonly FolderRules[]) => readonly Kinds[],
+  visit: (folder: string, combined: LifecycleActions, own: readonly FolderRules[]) => readonly LifecycleActions[],
 ): void {
   const byFolder = Map.groupBy(rules, ({ folder }) => folder);
-  const outer: { readonly folder: string; readonly least: Least }[] = [];
+  const outer: { readonly folder: string; readonly minimums: Minimums }[] = [];
   // In this order, all folders that begin with a prefix follow it directly.
   for (const folder of [...byFolder.keys()].sort()) {
     while (!folder.startsWith(outer.at(-1)?.folder ?? "")) outer.pop();
-    const around = outer.at(-1)?.least ?? {};
+    const inherited = outer.at(-1)?.minimums ?? {};
     const own = byFolder.get(folder) ?? [];
-    const least = own.reduce(leastOf, around);
-    const isOwn = (kind: keyof Kinds) => own.some((each) => each[kind] !== undefined);
-    const combined = only(least, (kind) => isOwn(kind) && (kind !== "later" || least.isOneTransition === true));
-    outer.push({ folder, least: visit(folder, combined, own).reduce(leastOf, around) });
+    const minimums = own.reduce(mergeMinimums, inherited);
+    const isOwn = (kind: keyof LifecycleActions) => own.some((rule) => rule[kind] !== undefined);
+    const combined = pickKinds(
+      minimums,
+      (kind) => isOwn(kind) && (kind !== "later" || minimums.isOneTransition === true),
+    );
+    outer.push({ folder, minimums: visit(folder, combined, own).reduce(mergeMinimums, inherited) });
   }
 }
 
 /** `combined` of each folder, where all rules apply. */
-export function shortest(rules: readonly FolderRules[]): ReadonlyMap<string, Kinds> {
-  const result = new Map<string, Kinds>();
+export function combineRules(rules: readonly FolderRules[]): ReadonlyMap<string, LifecycleActions> {
+  const result = new Map<string, LifecycleActions>();
   walkFolders(rules, (folder, combined, own) => {
     result.set(folder, combined);
     return own;
@@ -45,26 +48,29 @@ export function shortest(rules: readonly FolderRules[]): ReadonlyMap<string, Kin
   return result;
 }
 
-export function only(rules: Kinds, isMeant: (kind: keyof Kinds) => boolean): Kinds {
-  const chosen = kinds.filter((kind) => rules[kind] !== undefined && isMeant(kind));
+export function pickKinds(
+  rules: LifecycleActions,
+  predicate: (kind: keyof LifecycleActions) => boolean,
+): LifecycleActions {
+  const chosen = ruleKinds.filter((kind) => rules[kind] !== undefined && predicate(kind));
   return Object.fromEntries(chosen.map((kind) => [kind, rules[kind]]));
 }
 
-function leastOf(least: Least, rule: Kinds): Least {
-  const shorter = times.filter((kind) => (rule[kind] ?? Infinity) < (least[kind] ?? Infinity));
+function mergeMinimums(minimums: Minimums, rule: LifecycleActions): Minimums {
+  const shorter = durationKinds.filter((kind) => (rule[kind] ?? Infinity) < (minimums[kind] ?? Infinity));
   return {
-    ...least,
+    ...minimums,
     ...Object.fromEntries(shorter.map((kind) => [kind, rule[kind]])),
-    ...(rule.later && leastTransition(least, rule.later)),
+    ...(rule.later && mergeTransition(minimums, rule.later)),
   };
 }
 
 /** S3 takes the cheaper class, so a transition leaves nothing to do for those that are neither sooner nor cheaper. */
-function leastTransition({ later: before, isOneTransition = false }: Least, next: LaterCount): Least {
-  if (before === undefined || (next.afterMs <= before.afterMs && next.replicas <= before.replicas))
+function mergeTransition({ later: previous, isOneTransition = false }: Minimums, next: AgedReplicaCount): Minimums {
+  if (previous === undefined || (next.afterMs <= previous.afterMs && next.replicas <= previous.replicas))
     return { later: next, isOneTransition: true };
-  const afterMs = Math.min(before.afterMs, next.afterMs);
-  const replicas = next.replicas < before.replicas ? next.replicas : before.replicas;
-  const isUnchanged = afterMs === before.afterMs && replicas === before.replicas;
+  const afterMs = Math.min(previous.afterMs, next.afterMs);
+  const replicas = next.replicas < previous.replicas ? next.replicas : previous.replicas;
+  const isUnchanged = afterMs === previous.afterMs && replicas === previous.replicas;
   return { later: { afterMs, replicas }, isOneTransition: isOneTransition && isUnchanged };
 }

@@ -10,30 +10,33 @@ export interface LifecycleConfiguration {
 }
 
 export interface LifecycleRule {
-  readonly told: ToldRule;
+  readonly told: S3Rule;
   /** Undefined: it is switched off. */
   readonly asks: FolderRules | undefined;
 }
 
 /** As S3 writes it. */
-export interface ToldRule extends XmlFields {
+export interface S3Rule extends XmlFields {
   readonly ID: string;
   readonly Expiration?: Readonly<Record<string, string | number | undefined>> | undefined;
 }
 
 /** That of the bucket whose files' names begin so; undefined: none was put. */
-export function configurationOf(all: readonly FolderRules[], bucket: string): LifecycleConfiguration | undefined {
-  const own = all.find(({ folder }) => folder === bucket);
-  return own && configurationIn(own);
+export function findConfiguration(
+  folderRules: readonly FolderRules[],
+  bucket: string,
+): LifecycleConfiguration | undefined {
+  const bucketRules = folderRules.find(({ folder }) => folder === bucket);
+  return bucketRules && parseConfiguration(bucketRules);
 }
 
 /** The same where the rules of the bucket are at hand. */
-export function configurationIn({ lifecycle }: Pick<FolderRules, "lifecycle">): LifecycleConfiguration | undefined {
+export function parseConfiguration({ lifecycle }: Pick<FolderRules, "lifecycle">): LifecycleConfiguration | undefined {
   return lifecycle === undefined ? undefined : (JSON.parse(lifecycle) as LifecycleConfiguration);
 }
 
 /** @throws {S3Error} `InvalidRequest`: it is too long to be kept */
-export function textOfConfiguration(configuration: LifecycleConfiguration): string {
+export function serializeConfiguration(configuration: LifecycleConfiguration): string {
   const text = JSON.stringify(configuration);
   if (text.length <= maxLifecycleLength) return text;
   throw new S3Error(

@@ -1,17 +1,17 @@
 import type { ReplicaCount } from "../../../base/ids.ts";
 import type { S3Settings } from "../../../base/settings.ts";
 import { parseFileName } from "../../../catalog/names.ts";
-import { type FolderRules, forEverMs, type LaterCount } from "../../../catalog/rules.ts";
+import { type AgedReplicaCount, type FolderRules, foreverMs } from "../../../catalog/rules.ts";
 import { replicasOfClass } from "../attributes.ts";
 import { S3Error } from "../errors.ts";
 import type { LifecycleRule } from "./configuration.ts";
 import type { LifecycleDocument, RuleElement } from "./document.ts";
-import { dayMs, longestId } from "./folder-rules.ts";
+import { dayMs, maxRuleIdLength } from "./folder-rules.ts";
 
-const mostDays = forEverMs / dayMs;
+const maxDays = foreverMs / dayMs;
 
 /** What no rule can ask for here, and why. */
-const reasons: Readonly<Record<string, string>> = {
+const unsupportedReasons: Readonly<Record<string, string>> = {
   Date: "say after how many Days",
   Tag: "a rule is for all objects with a prefix",
   ObjectSizeGreaterThan: "a rule is for objects of all sizes",
@@ -24,7 +24,7 @@ const reasons: Readonly<Record<string, string>> = {
  * The rules of a document, for the bucket whose files' names begin with `bucket`.
  * @throws {S3Error} `MalformedXML`, `InvalidArgument`, `InvalidRequest`; `NotImplemented`: a rule asks for what is not there
  */
-export function readRules(
+export function parseLifecycleRules(
   { Rule: rules = [] }: LifecycleDocument,
   bucket: string,
   settings: S3Settings,
@@ -32,26 +32,26 @@ export function readRules(
   if (rules.length === 0) throw malformed("at least one Rule is needed");
   const ids = new Set<string>();
   for (const { ID = "" } of rules) {
-    if (ID.length > longestId) throw invalid(`ID length should not exceed allowed limit of ${longestId}`);
+    if (ID.length > maxRuleIdLength) throw invalid(`ID length should not exceed allowed limit of ${maxRuleIdLength}`);
     if (ID !== "" && ids.has(ID)) throw invalid("Rule ID must be unique. Found same ID for more than one rule");
     ids.add(ID);
   }
-  return rules.map((rule, at) => {
+  return rules.map((rule, index) => {
     const isOn = isEnabled(rule);
-    if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isOddDate(action?.Date)))
+    if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isInvalidDate(action?.Date)))
       throw invalid("'Date' must be at midnight GMT");
-    const ID = rule.ID || freeId(ids, at + 1, rules.length);
-    return { told: { ...rule, ID }, asks: isOn ? askedBy(rule, bucket, settings) : undefined };
+    const ID = rule.ID || unusedRuleId(ids, index + 1, rules.length);
+    return { told: { ...rule, ID }, asks: isOn ? toFolderRules(rule, bucket, settings) : undefined };
   });
 }
 
 /** Each rule has one: clients name it by that. Steps of `ruleCount` keep those of different rules apart. */
-function freeId(taken: ReadonlySet<string>, number: number, ruleCount: number): string {
+function unusedRuleId(taken: ReadonlySet<string>, number, ruleCount: number): string {
   const id = `rule-${number}`;
-  return taken.has(id) ? freeId(taken, number + ruleCount, ruleCount) : id;
+  return taken.has(id) ? unusedRuleId(taken, number + ruleCount, ruleCount) : id;
 }
 
-function isOddDate(date: string | undefined): boolean {
+function isInvalidDate(date: string | undefined): boolean {
   return date !== undefined && !/^\d{4}-\d\d-\d\d(?:T00:00:00(?:\.0+)?Z)?$/.test(date.trim());
 }
 
@@ -60,8 +60,12 @@ function isEnabled({ Status }: RuleElement): boolean {
   throw malformed("the Status of a Rule is Enabled or Disabled");
 }
 
-function askedBy(rule: RuleElement, bucket: string, settings: S3Settings): FolderRules {
-  const { Expiration: expiration, NoncurrentVersionExpiration: former, AbortIncompleteMultipartUpload: uploads } = rule;
+function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings): FolderRules {
+  const {
+    Expiration: expiration,
+    NoncurrentVersionExpiration: noncurrent,
+    AbortIncompleteMultipartUpload: uploads,
+  } = rule;
   const actions = [
     "Expiration",
     "Transition",
@@ -71,27 +75,30 @@ function askedBy(rule: RuleElement, bucket: string, settings: S3Settings): Folde
   requireOnly("Rule", rule, ["ID", "Status", "Prefix", "Filter", ...actions]);
   requireOnly("Expiration", expiration, ["Days", "ExpiredObjectDeleteMarker"]);
   // Keeping 0 newer versions asks for nothing.
-  if (former?.NewerNoncurrentVersions !== "0") requireOnly("NoncurrentVersionExpiration", former, ["NoncurrentDays"]);
-  const later = laterIn(rule, settings);
+  if (noncurrent?.NewerNoncurrentVersions !== "0")
+    requireOnly("NoncurrentVersionExpiration", noncurrent, ["NoncurrentDays"]);
+  const later = parseTransition(rule, settings);
   if (actions.every((action) => rule[action] === undefined))
     throw new S3Error("InvalidRequest", "At least one action needs to be specified in a rule");
   if (!/^(?:true|false)$/.test(expiration?.ExpiredObjectDeleteMarker?.trim() ?? "false"))
     throw malformed("ExpiredObjectDeleteMarker is true or false");
   const isForMarkers = expiration?.Days === undefined && expiration?.ExpiredObjectDeleteMarker !== undefined;
-  const folder = bucket + prefixIn(rule);
+  const folder = bucket + parsePrefix(rule);
   // A prefix is only the start of names: `tmp/.` is no name, but `tmp/.cache` is.
   parseFileName(folder.replace(/\.$/, "x"));
   return {
     folder,
-    ...(expiration && !isForMarkers && { removeAfterMs: timeIn("Expiration", expiration, "Days", 1) }),
-    ...(former && { keepFormerMs: timeIn("NoncurrentVersionExpiration", former, "NoncurrentDays", 1) }),
-    ...(uploads && { endUploadsMs: timeIn("AbortIncompleteMultipartUpload", uploads, "DaysAfterInitiation", 1) }),
+    ...(expiration && !isForMarkers && { removeAfterMs: parseDaysAsMs("Expiration", expiration, "Days", 1) }),
+    ...(noncurrent && { keepFormerMs: parseDaysAsMs("NoncurrentVersionExpiration", noncurrent, "NoncurrentDays", 1) }),
+    ...(uploads && {
+      endUploadsMs: parseDaysAsMs("AbortIncompleteMultipartUpload", uploads, "DaysAfterInitiation", 1),
+    }),
     ...(later && { later }),
   };
 }
 
 /** What the keys of its objects begin with. */
-function prefixIn({ Prefix, Filter }: RuleElement): string {
+function parsePrefix({ Prefix, Filter }: RuleElement): string {
   if ((Prefix === undefined) === (Filter === undefined)) throw malformed("a Rule has either a Filter or a Prefix");
   if (Filter === undefined) return Prefix ?? "";
   requireOnly("Filter", Filter, ["Prefix", "And"]);
@@ -101,10 +108,10 @@ function prefixIn({ Prefix, Filter }: RuleElement): string {
   return (Filter.And ?? Filter).Prefix ?? "";
 }
 
-function laterIn(
+function parseTransition(
   { Transition: [transition, ...more] = [] }: RuleElement,
   settings: S3Settings,
-): LaterCount | undefined {
+): AgedReplicaCount | undefined {
   if (more.length > 0)
     throw new S3Error("NotImplemented", "several Transitions in a Rule are not there: objects can have one");
   if (transition === undefined) return undefined;
@@ -113,20 +120,20 @@ function laterIn(
   const replicas = replicasOfClass(name, settings);
   if (replicas === undefined)
     throw invalid(`a Transition to ${name || "no StorageClass"} says no number of replicas: name REPLICAS_<n>`);
-  return { afterMs: timeIn("Transition", transition, "Days", 0), replicas: replicas as ReplicaCount };
+  return { afterMs: parseDaysAsMs("Transition", transition, "Days", 0), replicas: replicas as ReplicaCount };
 }
 
-function timeIn<Name extends string>(
+function parseDaysAsMs<Name extends string>(
   action: string,
   element: Partial<Record<NoInfer<Name>, string>>,
   name: Name,
-  least: number,
+  minDays: number,
 ): number {
   const text = element[name]?.trim() ?? "";
   if (!/^-?\d{1,10}$/.test(text)) throw malformed(`${action} needs ${name}, a whole number`);
   const days = Number(text);
-  if (days >= least && days <= mostDays) return days * dayMs;
-  throw invalid(`'${name}' for ${action} action must be from ${least} to ${mostDays}`);
+  if (days >= minDays && days <= maxDays) return days * dayMs;
+  throw invalid(`'${name}' for ${action} action must be from ${minDays} to ${maxDays}`);
 }
 
 function requireOnly<Element extends object>(
@@ -134,16 +141,19 @@ function requireOnly<Element extends object>(
   element: Element | undefined,
   supported: readonly (keyof Element)[],
 ): void {
-  const other = Object.keys(element ?? {}).find((name) => !supported.includes(name as keyof Element));
-  if (other === undefined) return;
-  const reason = reasons[other];
-  throw new S3Error("NotImplemented", `${other} in ${parent} is not there${reason === undefined ? "" : `: ${reason}`}`);
+  const unsupported = Object.keys(element ?? {}).find((name) => !supported.includes(name as keyof Element));
+  if (unsupported === undefined) return;
+  const reason = unsupportedReasons[unsupported];
+  throw new S3Error(
+    "NotImplemented",
+    `${unsupported} in ${parent} is not there${reason === undefined ? "" : `: ${reason}`}`,
+  );
 }
 
-function malformed(why: string): S3Error {
-  return new S3Error("MalformedXML", `the configuration is not as it should be: ${why}`);
+function malformed(reason: string): S3Error {
+  return new S3Error("MalformedXML", `the configuration is not as it should be: ${reason}`);
 }
 
-function invalid(why: string): S3Error {
-  return new S3Error("InvalidArgument", why);
+function invalid(reason: string): S3Error {
+  return new S3Error("InvalidArgument", reason);
 }

@@ -32,11 +32,11 @@ export function combinedCrc(
   const shifts = byteShifts(crc);
   let sum: Polynomial = { high: 0, low: 0 };
   for (const { blob, attributes } of parts) {
-    const own = attributes?.checksum;
-    if (own?.algorithm !== algorithm || own.of !== "bytes") return undefined;
+    const partChecksum = attributes?.checksum;
+    if (partChecksum?.algorithm !== algorithm || partChecksum.of !== "bytes") return undefined;
     for (const [power, shift] of shifts.entries())
       if (Math.floor(blob.sizeBytes / 2 ** power) % 2 === 1) sum = multiply(crc, sum, shift);
-    const value = Buffer.concat([Buffer.alloc(8 - crc.bits / 8), Buffer.from(own.value, "base64")]);
+    const value = Buffer.concat([Buffer.alloc(8 - crc.bits / 8), Buffer.from(partChecksum.value, "base64")]);
     sum = { high: sum.high ^ value.readInt32BE(0), low: sum.low ^ value.readInt32BE(4) };
   }
   const digest = Buffer.alloc(8);

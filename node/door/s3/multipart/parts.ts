@@ -1,22 +1,22 @@
 import type { FileRecord } from "../../../catalog/types.ts";
 import { fileBody } from "../../file-body.ts";
-import { readSource, wholeCopy } from "../../whole-copy.ts";
-import { sendNothing, sendXml, sendXmlInTime } from "../answer.ts";
-import { checksumElement, checksumField, checksumOfBytes, startChecksum } from "../checksums.ts";
+import { copyDepositFields, readSource } from "../../whole-copy.ts";
+import { sendEmpty, sendXml, sendXmlWithKeepAlive } from "../answer.ts";
+import { checksumElement, checksumHeader, createChecksum, fullObjectChecksum } from "../checksums.ts";
 import { S3Error } from "../errors.ts";
 import type { S3Exchange, S3Options } from "../exchange.ts";
-import { digestsBeside, ObjectBody } from "../object-body.ts";
-import { ownerOf, storageClassOf, tagOf } from "../object-facts.ts";
+import { extraDigests, ObjectBody } from "../object-body.ts";
+import { etagOf, ownerOf, storageClassOf } from "../object-facts.ts";
 import { openSource } from "../operations/copy-object.ts";
 import { lastModified } from "../operations/list-objects.ts";
-import { numberIn } from "../page-query.ts";
+import { parseNumberParam } from "../page-query.ts";
 import type { XmlFields } from "../xml.ts";
 import {
   type ClientUploads,
   clientUploads,
   listParts,
   maxParts,
-  numberOfPart,
+  partNumberOf,
   requireUpload,
   type Upload,
   writePart,
@@ -26,67 +26,67 @@ import {
 export async function putPart(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, payload, signing } = exchange;
   const { headers } = request;
-  const at = await partAt(options, exchange);
-  const sent = fileBody(options, exchange, digestsBeside(headers));
-  const { algorithm } = at.upload.checksum ?? {};
+  const target = await resolvePart(options, exchange);
+  const requestBody = fileBody(options, exchange, extraDigests(headers));
+  const { algorithm } = target.upload.checksum ?? {};
   const implied = algorithm === undefined ? {} : { "x-amz-sdk-checksum-algorithm": algorithm };
-  const body = new ObjectBody({ headers: { ...implied, ...headers }, payload, signing, bytes: sent });
+  const body = new ObjectBody({ headers: { ...implied, ...headers }, payload, signing, bytes: requestBody });
   if (algorithm !== undefined && body.algorithm !== algorithm)
     throw new S3Error("InvalidRequest", `the upload has ${algorithm} checksums, and this part ${body.algorithm}`);
   try {
-    const record = await writePart(at.uploads, at, {
+    const record = await writePart(target.uploads, target, {
       body,
       declaredBytes: body.sizeBytes,
       declaredSha256: body.sha256,
-      found: () => body.found,
-      wantBody: () => sent.want(),
+      computedAttributes: () => body.computedAttributes,
+      requestBody: () => requestBody.sendContinue(),
     });
-    const { checksum } = body.found;
-    const told = checksum === undefined ? {} : { [checksumField(checksum.algorithm)]: checksum.value };
-    sendNothing(exchange, 200, { ETag: `"${tagOf(record)}"`, ...told });
+    const { checksum } = body.computedAttributes;
+    const checksumHeaders = checksum === undefined ? {} : { [checksumHeader(checksum.algorithm)]: checksum.value };
+    sendEmpty(exchange, 200, { ETag: `"${etagOf(record)}"`, ...checksumHeaders });
   } finally {
-    options.requests.fileBytes("in", sent.receivedBytes);
+    options.httpMetrics.countFileBytes("in", requestBody.receivedBytes);
   }
 }
 
 /** UploadPartCopy: a part that is in another object already. */
 export async function copyPart(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await sendXmlInTime(exchange, "CopyPartResult", copyBytes(options, exchange));
+  await sendXmlWithKeepAlive(exchange, "CopyPartResult", copyBytes(options, exchange));
 }
 
 async function copyBytes(options: S3Options, exchange: S3Exchange): Promise<XmlFields> {
-  const at = await partAt(options, exchange);
+  const target = await resolvePart(options, exchange);
   const source = await openSource(options, exchange);
   const { blob, attributes } = source.record;
-  const range = rangeIn(exchange, blob.sizeBytes);
-  const isWhole = range.end - range.start === blob.sizeBytes && at.upload.checksum === undefined;
+  const range = parseCopyRange(exchange, blob.sizeBytes);
+  const isWhole = range.end - range.start === blob.sizeBytes && target.upload.checksum === undefined;
   const s3Tag = attributes?.s3Tag;
   if (isWhole && s3Tag?.includes("-") === false) {
-    const record = await writePart(at.uploads, at, {
-      ...wholeCopy(exchange.response, source),
-      found: () => ({ s3Tag }),
+    const record = await writePart(target.uploads, target, {
+      ...copyDepositFields(exchange.response, source),
+      computedAttributes: () => ({ s3Tag }),
     });
-    return { LastModified: lastModified(record), ETag: `"${tagOf(record)}"` };
+    return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"` };
   }
-  const md5 = startChecksum("md5");
-  const algorithm = at.upload.checksum?.algorithm;
-  const checksum = algorithm && startChecksum(algorithm);
-  const record = await writePart(at.uploads, at, {
-    body: readSource(exchange.response, source, range, (piece) => {
-      md5.update(piece);
-      checksum?.update(piece);
+  const md5 = createChecksum("md5");
+  const algorithm = target.upload.checksum?.algorithm;
+  const checksum = algorithm && createChecksum(algorithm);
+  const record = await writePart(target.uploads, target, {
+    body: readSource(exchange.response, source, range, (chunk) => {
+      md5.update(chunk);
+      checksum?.update(chunk);
     }),
     declaredBytes: range.end - range.start,
-    found: () => ({
+    computedAttributes: () => ({
       s3Tag: md5.digest().toString("hex"),
-      checksum: algorithm && checksum && checksumOfBytes(algorithm, checksum),
+      checksum: algorithm && checksum && fullObjectChecksum(algorithm, checksum),
     }),
-    wantBody: () => undefined,
+    requestBody: () => undefined,
   });
-  return { LastModified: lastModified(record), ETag: `"${tagOf(record)}"`, ...checksumOf(record) };
+  return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"`, ...partChecksumElement(record) };
 }
 
-function rangeIn({ request }: S3Exchange, sizeBytes: number): { readonly start: number; readonly end: number } {
+function parseCopyRange({ request }: S3Exchange, sizeBytes: number): { readonly start: number; readonly end: number } {
   const field = request.headers["x-amz-copy-source-range"];
   if (field === undefined) return { start: 0, end: sizeBytes };
   const [, first, last] = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(String(field)) ?? [];
@@ -97,7 +97,7 @@ function rangeIn({ request }: S3Exchange, sizeBytes: number): { readonly start: 
   return range;
 }
 
-async function partAt(
+async function resolvePart(
   options: S3Options,
   exchange: S3Exchange,
 ): Promise<{ readonly uploads: ClientUploads; readonly id: string; readonly part: number; readonly upload: Upload }> {
@@ -111,7 +111,7 @@ async function partAt(
   return { uploads, id, part, upload: await requireUpload(uploads, exchange, id) };
 }
 
-const partsOfPage = 1000;
+const maxPartsPerPage = 1000;
 
 /** ListParts */
 export async function getParts(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -119,10 +119,10 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
   const id = query.get("uploadId") ?? "";
   const uploads = clientUploads(options, exchange);
   const { checksum, replicas } = await requireUpload(uploads, exchange, id);
-  const marker = numberIn(query, "part-number-marker", 0);
-  const maxOfPage = Math.min(numberIn(query, "max-parts", partsOfPage), partsOfPage);
-  const after = (await listParts(uploads, id)).filter((part) => numberOfPart(part) > marker);
-  const page = after.slice(0, maxOfPage);
+  const marker = parseNumberParam(query, "part-number-marker", 0);
+  const pageSize = Math.min(parseNumberParam(query, "max-parts", maxPartsPerPage), maxPartsPerPage);
+  const after = (await listParts(uploads, id)).filter((part) => partNumberOf(part) > marker);
+  const page = after.slice(0, pageSize);
   const last = page.at(-1);
   sendXml(exchange, "ListPartsResult", {
     Bucket: bucket,
@@ -132,25 +132,25 @@ export async function getParts(options: S3Options, exchange: S3Exchange): Promis
     Owner: ownerOf(grant),
     StorageClass: storageClassOf({ replicas }, options.defaultReplicas),
     PartNumberMarker: marker,
-    NextPartNumberMarker: last === undefined ? marker : numberOfPart(last),
-    MaxParts: maxOfPage,
+    NextPartNumberMarker: last === undefined ? marker : partNumberOf(last),
+    MaxParts: pageSize,
     IsTruncated: after.length > page.length,
     ChecksumAlgorithm: checksum?.algorithm.toUpperCase(),
     Part: page.map(describePart),
   });
 }
 
-function checksumOf({ attributes }: FileRecord): XmlFields {
+function partChecksumElement({ attributes }: FileRecord): XmlFields {
   const checksum = attributes?.checksum;
   return checksum === undefined ? {} : { [checksumElement(checksum.algorithm)]: checksum.value };
 }
 
 function describePart(part: FileRecord): XmlFields {
   return {
-    PartNumber: numberOfPart(part),
+    PartNumber: partNumberOf(part),
     LastModified: lastModified(part),
-    ETag: `"${tagOf(part)}"`,
+    ETag: `"${etagOf(part)}"`,
     Size: part.blob.sizeBytes,
-    ...checksumOf(part),
+    ...partChecksumElement(part),
   };
 }

@@ -1,15 +1,21 @@
-import type { Chance } from "../../../base/chance.ts";
+import type { RandomSource } from "../../../base/chance.ts";
 import { hasCode } from "../../../base/errors.ts";
-import { secretText } from "../../../base/secret-text.ts";
-import type { FileTerms } from "../../../catalog/file-terms.ts";
+import { encodeSecret } from "../../../base/secret-text.ts";
+import type { FileMetadata } from "../../../catalog/file-terms.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import type { CompletedUpload, FileRecord, Preconditions } from "../../../catalog/types.ts";
-import { intendedFor, partName, partsFolder, uploadName, uploadsFolder } from "../../../catalog/unfinished-uploads.ts";
+import {
+  partName,
+  partsFolder,
+  targetNameAttributes,
+  uploadName,
+  uploadsFolder,
+} from "../../../catalog/unfinished-uploads.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import type { Asked, DepositRequest, Depot } from "../../../depot/types.ts";
+import type { DepositRequest, RequestContext, Service } from "../../../depot/types.ts";
 import type { ChecksumAlgorithm } from "../checksums.ts";
 import { S3Error } from "../errors.ts";
-import { askedBy, fileNameOf, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, prefixOf, requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
 
 /**
  * An upload in parts is made of files that no list shows, so it is at every node, as safe as any file, and seen by the next request:
@@ -19,7 +25,7 @@ import { askedBy, fileNameOf, prefixOf, type S3Exchange, type S3Options } from "
  *
  * When it is completed or aborted, both go: the parts first, so that one whose end was interrupted is still listed, and can be ended again.
  */
-export interface Upload extends FileTerms {
+export interface Upload extends FileMetadata {
   readonly bucket: string;
   readonly key: string;
   readonly startedAt: number;
@@ -33,61 +39,61 @@ export interface ListedUpload extends Pick<Upload, "key" | "startedAt" | "replic
 }
 
 const idLength = 22;
-const uploadId = /^[A-Za-z0-9_-]{22}$/;
+const uploadIdPattern = /^[A-Za-z0-9_-]{22}$/;
 /** So many may be unfinished of a client: they are listed in one piece. */
 const maxUploads = 10_000;
 export const maxParts = 10_000;
-const namesOfPage = 1000;
+const pageSize = 1000;
 
 /** Whose uploads, in which depot. */
 export interface ClientUploads {
-  readonly depot: Depot;
-  readonly asked: Pick<Asked, "hasLeft" | "whenLeft" | "hasSent" | "grant">;
+  readonly service: Service;
+  readonly context: Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes" | "grant">;
 }
 
-export function clientUploads({ depot }: S3Options, exchange: S3Exchange): ClientUploads {
-  return { depot, asked: askedBy(exchange) };
+export function clientUploads({ service }: S3Options, exchange: S3Exchange): ClientUploads {
+  return { service, context: requestContextOf(exchange) };
 }
 
 /** One that cannot be guessed. Those of a limited key begin with its tag, so that it reaches no other. */
-export function newUploadId({ tag }: Grant, chance: Pick<Chance, "secret">): string {
-  return (tag + secretText(Buffer.from(chance.secret(16)))).slice(0, idLength);
+export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">): string {
+  return (tag + encodeSecret(Buffer.from(random.secret(16)))).slice(0, idLength);
 }
 
 /** @throws {S3Error} `SlowDown`: too many are unfinished */
 export async function writeUpload(uploads: ClientUploads, id: string, upload: Upload): Promise<void> {
-  if ((await listUploads(uploads)).length >= maxUploads)
+  if ((await listUploadRecords(uploads)).length >= maxUploads)
     throw new S3Error("SlowDown", `${maxUploads} uploads are unfinished: complete or abort some of them`);
   const bytes = Buffer.from(JSON.stringify(upload));
   await depositHidden(uploads, uploadName(id), {
     body: [bytes],
     declaredBytes: bytes.length,
     // A count that cannot be is refused before the bytes are sent.
-    terms: {
+    metadata: {
       replicas: replicasWhileUnfinished(uploads, upload),
-      attributes: intendedFor(nameIn(upload)),
+      attributes: targetNameAttributes(fullNameOf(upload)),
     },
   });
 }
 
 /** That of the object, so that each of its holders has the parts. One replica would be too few to go on with when its node dies. */
-function replicasWhileUnfinished({ depot, asked }: ClientUploads, upload: Upload): Upload["replicas"] {
+function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Upload): Upload["replicas"] {
   const replicas =
-    upload.replicas ?? depot.rules.replicasOf({ clientId: asked.grant.clientId, name: fileNameOf(upload) });
+    upload.replicas ?? service.rules.replicasOf({ clientId: context.grant.clientId, name: fileNameOf(upload) });
   return replicas === 1 ? undefined : replicas;
 }
 
 /** @throws {S3Error} `NoSuchUpload` */
-async function readUpload({ depot, asked }: ClientUploads, id: string): Promise<Upload> {
-  if (!uploadId.test(id)) throw noSuchUpload(id);
+async function readUpload({ service, context }: ClientUploads, id: string): Promise<Upload> {
+  if (!uploadIdPattern.test(id)) throw noSuchUpload(id);
   try {
-    const retrieval = await depot.retrieve(asked.grant, uploadName(id));
-    const all = { start: 0, end: retrieval.record.blob.sizeBytes };
-    const atHand = retrieval.atHand(all);
-    const pieces = atHand === undefined ? [] : [atHand];
-    if (atHand === undefined)
-      for await (const piece of retrieval.read(all, new AbortController().signal)) pieces.push(Buffer.from(piece));
-    return JSON.parse(Buffer.concat(pieces).toString("utf8")) as Upload;
+    const retrieval = await service.retrieve(context.grant, uploadName(id));
+    const range = { start: 0, end: retrieval.record.blob.sizeBytes };
+    const cached = retrieval.readCached(range);
+    const chunks = cached === undefined ? [] : [cached];
+    if (cached === undefined)
+      for await (const chunk of retrieval.read(range, new AbortController().signal)) chunks.push(Buffer.from(chunk));
+    return JSON.parse(Buffer.concat(chunks).toString("utf8")) as Upload;
   } catch (error) {
     if (hasCode(error, "file-not-found")) throw noSuchUpload(id);
     throw error;
@@ -97,12 +103,12 @@ async function readUpload({ depot, asked }: ClientUploads, id: string): Promise<
 /** The unfinished upload of this very object. @throws {S3Error} `NoSuchUpload` */
 export async function requireUpload(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<Upload> {
   const upload = await readUpload(uploads, id);
-  if (nameIn(upload) === nameIn(exchange)) return upload;
+  if (fullNameOf(upload) === fullNameOf(exchange)) return upload;
   throw noSuchUpload(id);
 }
 
 /** The whole name of an object: the same one has another key in the bucket that has all files. */
-function nameIn({ bucket, key }: Pick<S3Exchange, "bucket" | "key">): string {
+function fullNameOf({ bucket, key }: Pick<S3Exchange, "bucket" | "key">): string {
   return prefixOf(bucket) + key;
 }
 
@@ -116,13 +122,14 @@ export function noSuchUpload(id: string): S3Error {
 export async function readUploads(uploads: ClientUploads, bucket: string): Promise<readonly ListedUpload[]> {
   const found: ListedUpload[] = [];
   const prefix = prefixOf(bucket);
-  for (const { name } of await listUploads(uploads)) {
+  for (const { name } of await listUploadRecords(uploads)) {
     const id = name.slice(uploadsFolder.length);
     try {
       const upload = await readUpload(uploads, id);
-      const whole = nameIn(upload);
+      const fullName = fullNameOf(upload);
       const { startedAt, replicas } = upload;
-      if (whole.startsWith(prefix)) found.push({ key: whole.slice(prefix.length), startedAt, replicas, uploadId: id });
+      if (fullName.startsWith(prefix))
+        found.push({ key: fullName.slice(prefix.length), startedAt, replicas, uploadId: id });
     } catch (error) {
       if (!(error instanceof S3Error)) throw error; // ended meanwhile
     }
@@ -135,7 +142,7 @@ export function compareKeys(one: string, other: string): number {
   return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }
 
-export function numberOfPart({ name }: Pick<FileRecord, "name">): number {
+export function partNumberOf({ name }: Pick<FileRecord, "name">): number {
   return Number(name.slice(name.lastIndexOf("/") + 1));
 }
 
@@ -153,17 +160,17 @@ export function completedUpload(id: string, parts: readonly FileRecord[]): Compl
 /** @throws {S3Error} `NoSuchUpload`: it ended while the part was on its way */
 export async function writePart(
   uploads: ClientUploads,
-  at: { readonly id: string; readonly part: number; readonly upload: Upload },
-  request: Pick<DepositRequest, "body" | "declaredBytes" | "found" | "wantBody"> &
-    Partial<Pick<DepositRequest, "declaredSha256" | "copies">>,
+  target: { readonly id: string; readonly part: number; readonly upload: Upload },
+  request: Pick<DepositRequest, "body" | "declaredBytes" | "computedAttributes" | "requestBody"> &
+    Partial<Pick<DepositRequest, "declaredSha256" | "copySource">>,
 ): Promise<FileRecord> {
   try {
     // The log refuses a part of an upload that has ended, which nothing would remove any more.
-    const completes = completedUpload(at.id, []);
-    const terms = { replicas: replicasWhileUnfinished(uploads, at.upload) };
-    return await depositHidden(uploads, partName(at.id, at.part), { ...request, terms, completes });
+    const completes = completedUpload(target.id, []);
+    const metadata = { replicas: replicasWhileUnfinished(uploads, target.upload) };
+    return await depositHidden(uploads, partName(target.id, target.part), { ...request, metadata, completes });
   } catch (error) {
-    if (hasCode(error, "file-not-found")) throw noSuchUpload(at.id);
+    if (hasCode(error, "file-not-found")) throw noSuchUpload(target.id);
     throw error;
   }
 }
@@ -181,13 +188,13 @@ export async function removeUpload(uploads: ClientUploads, id: string): Promise<
 }
 
 /** Also for a client that has left: what is half taken away is of no use. */
-async function removeAll({ depot, asked }: ClientUploads, names: readonly FileName[]): Promise<void> {
-  const terms = { ifMatch: undefined, ifNoneMatch: undefined, grant: asked.grant };
-  const waiting = names.values();
+async function removeAll({ service, context }: ClientUploads, names: readonly FileName[]): Promise<void> {
+  const removeOptions = { ifMatch: undefined, ifNoneMatch: undefined, grant: context.grant };
+  const pending = names.values();
   const worker = async () => {
-    for (const name of waiting) {
+    for (const name of pending) {
       try {
-        await depot.remove(name, terms);
+        await service.remove(name, removeOptions);
       } catch (error) {
         if (!hasCode(error, "file-not-found")) throw error;
       }
@@ -196,15 +203,15 @@ async function removeAll({ depot, asked }: ClientUploads, names: readonly FileNa
   await Promise.all(Array.from({ length: Math.min(32, names.length) }, worker));
 }
 
-function listUploads(uploads: ClientUploads): Promise<readonly FileRecord[]> {
-  return listHidden(uploads, uploadsFolder + uploads.asked.grant.tag);
+function listUploadRecords(uploads: ClientUploads): Promise<readonly FileRecord[]> {
+  return listHidden(uploads, uploadsFolder + uploads.context.grant.tag);
 }
 
-async function listHidden({ depot, asked }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {
+async function listHidden({ service, context }: ClientUploads, prefix: string): Promise<readonly FileRecord[]> {
   const records: FileRecord[] = [];
   for (let after: string | undefined, isLast = false; !isLast; ) {
-    const request = { grant: asked.grant, prefix, delimiter: undefined, after, limit: namesOfPage };
-    const page = await depot.list({ ...request, withHidden: true });
+    const request = { grant: context.grant, prefix, delimiter: undefined, after, limit: pageSize };
+    const page = await service.list({ ...request, withHidden: true });
     records.push(...page.records);
     after = page.next;
     isLast = after === undefined;
@@ -213,28 +220,33 @@ async function listHidden({ depot, asked }: ClientUploads, prefix: string): Prom
 }
 
 async function depositHidden(
-  { depot, asked }: ClientUploads,
+  { service, context }: ClientUploads,
   name: FileName,
   request: Pick<DepositRequest, "declaredBytes"> &
-    Partial<Pick<DepositRequest, "terms" | "found" | "declaredSha256" | "copies" | "wantBody" | "completes">> & {
+    Partial<
+      Pick<
+        DepositRequest,
+        "metadata" | "computedAttributes" | "declaredSha256" | "copySource" | "requestBody" | "completes"
+      >
+    > & {
       readonly body: AsyncIterable<Uint8Array> | readonly Uint8Array[];
     },
 ): Promise<FileRecord> {
-  const { record } = await depot.deposit({
-    wantBody: () => undefined,
+  const { record } = await service.deposit({
+    requestBody: () => undefined,
     declaredSha256: undefined,
-    terms: {},
+    metadata: {},
     ...request,
     name,
-    body: Symbol.asyncIterator in request.body ? request.body : piecesOf(request.body),
+    body: Symbol.asyncIterator in request.body ? request.body : toAsyncIterable(request.body),
     preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
-    bodyAwaited: false,
+    expectsContinue: false,
     isNewVersion: true,
-    ...asked,
+    ...context,
   });
   return record;
 }
 
-async function* piecesOf(body: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+async function* toAsyncIterable(body: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* body;
 }

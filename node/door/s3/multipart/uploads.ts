@@ -1,13 +1,13 @@
 import { DepositoError, hasCode } from "../../../base/errors.ts";
-import { onlyAdds, requireDeposit } from "../../../depot/allowed.ts";
-import { sendNothing, sendXml } from "../answer.ts";
-import { objectTerms } from "../attributes.ts";
+import { addOnlyMessage, requireDeposit } from "../../../depot/allowed.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
+import { parseObjectMetadata } from "../attributes.ts";
 import { parseAlgorithm } from "../checksums.ts";
 import { writeConditions } from "../conditions.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf, storageClassOf } from "../object-facts.ts";
-import { encodingIn, type NameEncoding, numberIn } from "../page-query.ts";
+import { type NameEncoding, parseEncodingType, parseNumberParam } from "../page-query.ts";
 import type { XmlFields } from "../xml.ts";
 import {
   clientUploads,
@@ -22,47 +22,47 @@ import {
 } from "./unfinished.ts";
 
 /** CreateMultipartUpload */
-export async function beginUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
+export async function createUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, bucket, key } = exchange;
   const { headers } = request;
   await requireBucket(options, exchange);
-  await refuseInVain(options, exchange);
+  await precheckDeposit(options, exchange);
   const uploads = clientUploads(options, exchange);
-  const id = newUploadId(exchange.grant, options.chance);
-  const checksum = checksumIn(headers);
+  const id = newUploadId(exchange.grant, options.random);
+  const checksum = parseChecksumHeaders(headers);
   await writeUpload(uploads, id, {
     bucket,
     key,
     startedAt: options.clock.wallMs(),
-    ...objectTerms(headers, options.settings),
+    ...parseObjectMetadata(headers, options.settings),
     preconditions: await writeConditions(options, exchange),
     checksum,
   });
   const fields = { Bucket: bucket, Key: key, UploadId: id };
-  const told =
+  const checksumHeaders =
     checksum === undefined
       ? {}
       : {
           "x-amz-checksum-algorithm": checksum.algorithm.toUpperCase(),
           "x-amz-checksum-type": checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE",
         };
-  sendXml(exchange, "InitiateMultipartUploadResult", fields, told);
+  sendXml(exchange, "InitiateMultipartUploadResult", fields, checksumHeaders);
 }
 
 /** What the completed object would be refused with for its name is told before the bytes are sent. */
-async function refuseInVain({ depot }: S3Options, exchange: S3Exchange): Promise<void> {
+async function precheckDeposit({ service }: S3Options, exchange: S3Exchange): Promise<void> {
   const { grant } = exchange;
   const name = fileNameOf(exchange);
   requireDeposit(grant, name);
   if (grant.may("write")) return;
-  const isFree = await depot.record(grant, name).then(
+  const isFree = await service.record(grant, name).then(
     () => false,
     (error: unknown) => hasCode(error, "file-not-found"),
   );
-  if (!isFree) throw new DepositoError("precondition-failed", onlyAdds);
+  if (!isFree) throw new DepositoError("precondition-failed", addOnlyMessage);
 }
 
-function checksumIn(headers: S3Exchange["request"]["headers"]): Upload["checksum"] {
+function parseChecksumHeaders(headers: S3Exchange["request"]["headers"]): Upload["checksum"] {
   const field = headers["x-amz-checksum-algorithm"];
   const type = headers["x-amz-checksum-type"];
   if (field === undefined) {
@@ -88,10 +88,10 @@ export async function abortUpload(options: S3Options, exchange: S3Exchange): Pro
   const uploads = clientUploads(options, exchange);
   await requireUpload(uploads, exchange, id);
   await removeUpload(uploads, id);
-  sendNothing(exchange, 204);
+  sendEmpty(exchange, 204);
 }
 
-const uploadsOfPage = 1000;
+const maxUploadsPerPage = 1000;
 
 /** ListMultipartUploads */
 export async function listUploads(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -101,12 +101,12 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   const delimiter = query.get("delimiter") || undefined;
   const keyMarker = query.get("key-marker") ?? "";
   const idMarker = query.get("upload-id-marker") ?? "";
-  const { encode, encodingType } = encodingIn(query);
-  const maxUploads = Math.min(numberIn(query, "max-uploads", uploadsOfPage), uploadsOfPage);
-  const lines = linesOf(await readUploads(clientUploads(options, exchange), bucket), prefix, delimiter);
-  const from = startOf(lines, keyMarker, idMarker);
-  const page = lines.slice(from, from + maxUploads);
-  const last = lines.length > from + page.length ? page.at(-1) : undefined;
+  const { encode, encodingType } = parseEncodingType(query);
+  const maxUploads = Math.min(parseNumberParam(query, "max-uploads", maxUploadsPerPage), maxUploadsPerPage);
+  const entries = groupByDelimiter(await readUploads(clientUploads(options, exchange), bucket), prefix, delimiter);
+  const from = startIndex(entries, keyMarker, idMarker);
+  const page = entries.slice(from, from + maxUploads);
+  const last = entries.length > from + page.length ? page.at(-1) : undefined;
   sendXml(exchange, "ListMultipartUploadsResult", {
     Bucket: bucket,
     KeyMarker: encode(keyMarker),
@@ -118,40 +118,47 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
     EncodingType: encodingType,
     MaxUploads: maxUploads,
     IsTruncated: last !== undefined,
-    Upload: page.flatMap(({ upload }) => upload ?? []).map((upload) => describe(options, exchange, upload, encode)),
+    Upload: page
+      .flatMap(({ upload }) => upload ?? [])
+      .map((upload) => describeUpload(options, exchange, upload, encode)),
     CommonPrefixes: page.filter(({ upload }) => upload === undefined).map(({ text }) => ({ Prefix: encode(text) })),
   });
 }
 
 /** An upload, or a group of uploads by what their keys have in common. */
-interface Line {
+interface ListEntry {
   readonly text: string;
   readonly upload: ListedUpload | undefined;
 }
 
-function linesOf(uploads: readonly ListedUpload[], prefix: string, delimiter: string | undefined): readonly Line[] {
-  const lines: Line[] = [];
+function groupByDelimiter(
+  uploads: readonly ListedUpload[],
+  prefix: string,
+  delimiter: string | undefined,
+): readonly ListEntry[] {
+  const entries: ListEntry[] = [];
   for (const upload of uploads) {
     const { key } = upload;
     if (!key.startsWith(prefix)) continue;
-    const at = delimiter === undefined ? -1 : key.indexOf(delimiter, prefix.length);
-    const group = delimiter === undefined || at === -1 ? undefined : key.slice(0, at + delimiter.length);
-    if (group === undefined) lines.push({ text: key, upload });
-    else if (lines.at(-1)?.text !== group) lines.push({ text: group, upload: undefined });
+    const index = delimiter === undefined ? -1 : key.indexOf(delimiter, prefix.length);
+    const commonPrefix = delimiter === undefined || index === -1 ? undefined : key.slice(0, index + delimiter.length);
+    if (commonPrefix === undefined) entries.push({ text: key, upload });
+    else if (entries.at(-1)?.text !== commonPrefix) entries.push({ text: commonPrefix, upload: undefined });
   }
-  return lines;
+  return entries;
 }
 
 /** Behind what the markers name. Where that upload has ended since, the others of its key may not have been told yet. */
-function startOf(lines: readonly Line[], key: string, id: string): number {
-  const named = lines.findIndex(({ text, upload }) => text === key && upload?.uploadId === id);
-  if (named !== -1) return named + 1;
-  const isBehind = ({ text, upload }: Line) => (id !== "" && upload?.key === key) || compareKeys(text, key) > 0;
-  const next = lines.findIndex(isBehind);
-  return next === -1 ? lines.length : next;
+function startIndex(entries: readonly ListEntry[], key: string, id: string): number {
+  const markerIndex = entries.findIndex(({ text, upload }) => text === key && upload?.uploadId === id);
+  if (markerIndex !== -1) return markerIndex + 1;
+  const isAfterMarker = ({ text, upload }: ListEntry) =>
+    (id !== "" && upload?.key === key) || compareKeys(text, key) > 0;
+  const next = entries.findIndex(isAfterMarker);
+  return next === -1 ? entries.length : next;
 }
 
-function describe(
+function describeUpload(
   { defaultReplicas }: S3Options,
   { grant }: S3Exchange,
   { key, uploadId, startedAt, replicas }: ListedUpload,

@@ -1,10 +1,10 @@
-import type { UsualRetention } from "../../../catalog/rules.ts";
-import { sendNothing, sendXml } from "../answer.ts";
+import type { DefaultRetention } from "../../../catalog/rules.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { insteadOfEventHolds, lockRules, modeOf } from "../object-lock.ts";
+import { eventHoldAdvice, lockRules, parseLockMode } from "../object-lock.ts";
 import { readDocument } from "../read-document.ts";
-import { mayChangeRules } from "../rights.ts";
+import { requireChangeRules } from "../rights.ts";
 import type { XmlFields } from "../xml.ts";
 import { documentShape, group, type Parsed, text, unsupported } from "../xml-shape.ts";
 import { changeVersioning } from "./versioning.ts";
@@ -12,7 +12,7 @@ import { changeVersioning } from "./versioning.ts";
 const dayMs = 86_400_000;
 /** The mean one, which no number of days comes to: so each is told as it was said. */
 const yearMs = 365.2425 * dayMs;
-const mostYears = 100;
+const maxYears = 100;
 
 const lockDocument = documentShape("ObjectLockConfiguration", {
   ObjectLockEnabled: text(),
@@ -21,7 +21,7 @@ const lockDocument = documentShape("ObjectLockConfiguration", {
       Mode: text(),
       Days: text(),
       Years: text(),
-      DefaultEventHold: unsupported(insteadOfEventHolds),
+      DefaultEventHold: unsupported(eventHoldAdvice),
     }),
   }),
 });
@@ -40,28 +40,28 @@ export async function getBucketLock(options: S3Options, exchange: S3Exchange): P
   sendXml(exchange, "ObjectLockConfiguration", { ObjectLockEnabled: "Enabled", Rule });
 }
 
-function periodOf({ forMs }: UsualRetention): XmlFields {
+function periodOf({ forMs }: DefaultRetention): XmlFields {
   return forMs % yearMs === 0 ? { Years: forMs / yearMs } : { Days: Math.ceil(forMs / dayMs) };
 }
 
 /** PutObjectLockConfiguration. Locks are there for good: only the usual retention can be taken away again. */
 export async function putBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, lockDocument, mayChangeRules);
+  const document = await readDocument(options, exchange, lockDocument, requireChangeRules);
   if (document.ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
-  const retention = retentionIn(document);
+  const retention = parseDefaultRetention(document);
   if (!(await changeVersioning(options, exchange, { hasLocks: true, retention: retention ?? null })))
     throw new S3Error(
       "InvalidBucketState",
       "Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration",
     );
-  sendNothing(exchange, 200);
+  sendEmpty(exchange, 200);
 }
 
 /** Undefined: new objects are not locked by themselves. @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod` */
-function retentionIn({ Rule }: Parsed<typeof lockDocument>): UsualRetention | undefined {
+function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRetention | undefined {
   if (Rule?.DefaultRetention === undefined) return undefined;
   const { Mode, Days: days, Years: years } = Rule.DefaultRetention;
-  const mode = modeOf(Mode);
+  const mode = parseLockMode(Mode);
   if (mode === undefined || (days === undefined) === (years === undefined))
     throw new S3Error(
       "MalformedXML",
@@ -70,7 +70,7 @@ function retentionIn({ Rule }: Parsed<typeof lockDocument>): UsualRetention | un
   const count = Number(days ?? years);
   if (!Number.isInteger(count)) throw new S3Error("MalformedXML", "Days and Years are whole numbers");
   const forMs = count * (days === undefined ? yearMs : dayMs);
-  if (count < 1 || forMs > mostYears * yearMs)
-    throw new S3Error("InvalidRetentionPeriod", `Default retention period must be from 1 day to ${mostYears} years`);
+  if (count < 1 || forMs > maxYears * yearMs)
+    throw new S3Error("InvalidRetentionPeriod", `Default retention period must be from 1 day to ${maxYears} years`);
   return { mode, forMs };
 }

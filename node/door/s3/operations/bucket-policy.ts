@@ -1,13 +1,13 @@
 import { maxAttributeLength } from "../../../catalog/limits.ts";
-import type { PublicTerms } from "../../../catalog/publications.ts";
+import type { PublicationSettings } from "../../../catalog/publications.ts";
 import { send } from "../../reply.ts";
-import { requestIdField, sendNothing, sendXml } from "../answer.ts";
+import { requestIdHeader, sendEmpty, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { publicationOf, publishOnce, requireUnblocked } from "../public/bucket-publication.ts";
-import { parseBucketPolicy, policyOf } from "../public/policy.ts";
+import { changePublicationIdempotently, publicationOf, requireUnblocked } from "../public/bucket-publication.ts";
+import { formatBucketPolicy, parseBucketPolicy } from "../public/policy.ts";
 import { readText } from "../read-document.ts";
-import { mayPublish } from "../rights.ts";
+import { requirePublish } from "../rights.ts";
 
 /** GetBucketPolicy */
 export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
@@ -16,26 +16,26 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
   const publication = publicationOf(options, exchange);
   if (publication === undefined || !hasPolicy(publication))
     throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
-  const headers = { "Content-Type": "application/json", ...requestIdField(exchange) };
-  send(exchange, { status: 200, headers, body: publication.policy ?? policyOf(bucket, publication) });
+  const headers = { "Content-Type": "application/json", ...requestIdHeader(exchange) };
+  send(exchange, { status: 200, headers, body: publication.policy ?? formatBucketPolicy(bucket, publication) });
 }
 
 /** PutBucketPolicy */
 export async function putBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const policy = await readText(options, exchange, maxAttributeLength, mayPublish);
+  const policy = await readText(options, exchange, maxAttributeLength, requirePublish);
   const { reads, lists } = parseBucketPolicy(policy, exchange.bucket);
   requireUnblocked(options, exchange, "BlockPublicPolicy");
-  await publishOnce(options, exchange, { reads, lists, policy });
-  sendNothing(exchange, 204);
+  await changePublicationIdempotently(options, exchange, { reads, lists, policy });
+  sendEmpty(exchange, 204);
 }
 
 /** DeleteBucketPolicy */
 export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   if (hasPolicy(publicationOf(options, exchange)))
-    await publishOnce(options, exchange, { reads: null, lists: null, policy: null });
-  sendNothing(exchange, 204);
+    await changePublicationIdempotently(options, exchange, { reads: null, lists: null, policy: null });
+  sendEmpty(exchange, 204);
 }
 
 /** GetBucketPolicyStatus: whether anyone else than the client may do anything. */
@@ -45,6 +45,6 @@ export async function getPolicyStatus(options: S3Options, exchange: S3Exchange):
   sendXml(exchange, "PolicyStatus", { IsPublic: hasPolicy(publication) || publication?.isListedByAcl === true });
 }
 
-function hasPolicy({ reads, lists }: Partial<PublicTerms> = {}): boolean {
+function hasPolicy({ reads, lists }: Partial<PublicationSettings> = {}): boolean {
   return reads !== undefined || lists !== undefined;
 }

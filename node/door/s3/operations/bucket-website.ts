@@ -1,9 +1,9 @@
-import { sendNothing, sendXml } from "../answer.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { publicationOf, publishOnce } from "../public/bucket-publication.ts";
+import { changePublicationIdempotently, publicationOf } from "../public/bucket-publication.ts";
 import { readDocument } from "../read-document.ts";
-import { mayPublish } from "../rights.ts";
+import { requirePublish } from "../rights.ts";
 import { documentShape, group, text, unsupported } from "../xml-shape.ts";
 
 const maxKeyLength = 1024;
@@ -32,20 +32,20 @@ export async function getWebsite(options: S3Options, exchange: S3Exchange): Prom
 /** PutBucketWebsite. Everyone sees the pages once they may read them. */
 export async function putWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const { IndexDocument, ErrorDocument } = await readDocument(options, exchange, websiteDocument, mayPublish);
+  const { IndexDocument, ErrorDocument } = await readDocument(options, exchange, websiteDocument, requirePublish);
   const indexPage = IndexDocument?.Suffix;
   if (!indexPage || indexPage.includes("/"))
     throw new S3Error("InvalidArgument", "The IndexDocument Suffix is not well formed");
-  await publishOnce(options, exchange, {
+  await changePublicationIdempotently(options, exchange, {
     indexPage,
     errorPage: ErrorDocument?.Key || null,
   });
-  sendNothing(exchange, 200);
+  sendEmpty(exchange, 200);
 }
 
 /** DeleteBucketWebsite */
 export async function deleteWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  await publishOnce(options, exchange, { indexPage: null, errorPage: null });
-  sendNothing(exchange, 204);
+  await changePublicationIdempotently(options, exchange, { indexPage: null, errorPage: null });
+  sendEmpty(exchange, 204);
 }

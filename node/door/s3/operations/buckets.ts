@@ -1,30 +1,30 @@
 import type { WallMs } from "../../../catalog/types.ts";
 import type { Grant } from "../../../depot/grant.ts";
-import type { Depot } from "../../../depot/types.ts";
-import { sendNothing, sendXml } from "../answer.ts";
+import type { Service } from "../../../depot/types.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { S3Error } from "../errors.ts";
-import { prefixOf, requireBucket, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
-import { setOnce } from "../invocation.ts";
+import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { idempotentBucketContext } from "../invocation.ts";
 import { clientUploads, readUploads, removeUpload } from "../multipart/unfinished.ts";
 import { ownerOf } from "../object-facts.ts";
-import { numberIn, readToken, writeToken } from "../page-query.ts";
+import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../page-query.ts";
 import type { XmlFields } from "../xml.ts";
 
 const region = "us-east-1";
 const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
-const namesOfPage = 1000;
-const bucketsOfPage = 10_000;
+const listPageSize = 1000;
+const maxBucketsPerPage = 10_000;
 
 /** ListBuckets: the folders that S3 clients can name. */
 export async function listBuckets(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query, grant } = exchange;
   const prefix = query.get("prefix") ?? "";
-  const max = numberIn(query, "max-buckets", bucketsOfPage);
-  if (max < 1 || max > bucketsOfPage)
-    throw new S3Error("InvalidArgument", `max-buckets must be a number from 1 to ${bucketsOfPage}`);
+  const max = parseNumberParam(query, "max-buckets", maxBucketsPerPage);
+  if (max < 1 || max > maxBucketsPerPage)
+    throw new S3Error("InvalidArgument", `max-buckets must be a number from 1 to ${maxBucketsPerPage}`);
   const token = query.get("continuation-token");
   const found: Bucket[] = [];
-  for await (const bucket of bucketsAfter(options, exchange, prefix, token && readToken(token))) {
+  for await (const bucket of bucketsAfter(options, exchange, prefix, token && decodeContinuationToken(token))) {
     found.push(bucket);
     if (found.length > max) break;
   }
@@ -33,7 +33,7 @@ export async function listBuckets(options: S3Options, exchange: S3Exchange): Pro
   sendXml(exchange, "ListAllMyBucketsResult", {
     Owner: ownerOf(grant),
     Buckets: { Bucket: buckets },
-    ContinuationToken: last && writeToken(last.Name),
+    ContinuationToken: last && encodeContinuationToken(last.Name),
     Prefix: prefix === "" ? undefined : prefix,
   });
 }
@@ -45,19 +45,19 @@ interface Bucket extends XmlFields {
 
 /** In the order of the folders. The whole depot is not among them: who copies all buckets wants each file once. */
 async function* bucketsAfter(
-  { depot }: S3Options,
+  { service }: S3Options,
   { grant }: S3Exchange,
   prefix: string,
   token: string | undefined,
 ): AsyncGenerator<Bucket> {
   let after = token && `${token}/`;
   for (let isLast = false; !isLast; ) {
-    const page = await depot.list({ grant, prefix, delimiter: "/", after, limit: namesOfPage });
+    const page = await service.list({ grant, prefix, delimiter: "/", after, limit: listPageSize });
     for (const folder of page.prefixes) {
       const Name = folder.slice(0, -1);
-      const isBucket = bucketName.test(Name) && Name !== wholeDepot;
-      const createdAt = isBucket ? await creationOf(depot, grant, folder) : undefined;
-      if (createdAt !== undefined) yield { Name, CreationDate: timeOf(createdAt) };
+      const isBucket = bucketName.test(Name) && Name !== allFilesBucket;
+      const createdAt = isBucket ? await creationTimeOf(service, grant, folder) : undefined;
+      if (createdAt !== undefined) yield { Name, CreationDate: toIsoTime(createdAt) };
     }
     after = page.next;
     isLast = after === undefined;
@@ -65,21 +65,21 @@ async function* bucketsAfter(
 }
 
 /** A bucket that S3 has not created is as old as its first file, or else as its client. Undefined: it is gone. */
-async function creationOf(depot: Depot, grant: Grant, prefix: string): Promise<WallMs | undefined> {
-  const { createdAt } = depot.buckets.row(grant, prefix) ?? {};
+async function creationTimeOf(service: Service, grant: Grant, prefix: string): Promise<WallMs | undefined> {
+  const { createdAt } = service.buckets.row(grant, prefix) ?? {};
   if (createdAt !== undefined) return createdAt;
-  const { records } = await depot.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
-  return records[0]?.createdAt ?? (depot.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
+  const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
+  return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
 }
 
-function timeOf(ms: number): string {
+function toIsoTime(ms: number): string {
   return new Date(ms).toISOString();
 }
 
 /** HeadBucket */
 export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  sendNothing(exchange, 200, { "x-amz-bucket-region": region });
+  sendEmpty(exchange, 200, { "x-amz-bucket-region": region });
 }
 
 /** DeleteBucket, which must be empty. */
@@ -91,10 +91,10 @@ export async function deleteBucket(options: S3Options, exchange: S3Exchange): Pr
   const whenEmpty = async () => {
     for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
   };
-  const asked = { ...setOnce(exchange, "deletion"), whenEmpty };
-  if (bucket === wholeDepot || !(await options.depot.buckets.remove(grant, prefixOf(bucket), asked)))
+  const context = { ...idempotentBucketContext(exchange, "deletion"), whenEmpty };
+  if (bucket === allFilesBucket || !(await options.service.buckets.remove(grant, prefixOf(bucket), context)))
     throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", { BucketName: bucket });
-  sendNothing(exchange, 204);
+  sendEmpty(exchange, 204);
 }
 
 /** GetBucketLocation. Any region is taken; the first one has no name there. */

@@ -1,89 +1,96 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { BlobId } from "../../../base/ids.ts";
-import { passed } from "../../../base/passing-bytes.ts";
+import { freeTransient } from "../../../base/passing-bytes.ts";
 import type { Checksum } from "../../../catalog/attributes.ts";
 import { modifiedAtOf } from "../../../catalog/file-changes.ts";
-import type { FileTerms } from "../../../catalog/file-terms.ts";
+import type { FileMetadata } from "../../../catalog/file-terms.ts";
 import type { FileName } from "../../../catalog/names.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { Retrieval } from "../../../depot/types.ts";
-import { copiedAttributes, nothingSaid, readSource, wholeCopy } from "../../whole-copy.ts";
-import { sendXmlInTime } from "../answer.ts";
-import { objectTerms } from "../attributes.ts";
-import { checksumElements, checksumOfBytes, parseAlgorithm, startChecksum } from "../checksums.ts";
-import { checkRead, editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
-import { copySourceOf, namesVersion } from "../copy-source.ts";
+import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../whole-copy.ts";
+import { sendXmlWithKeepAlive } from "../answer.ts";
+import { parseObjectMetadata } from "../attributes.ts";
+import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../checksums.ts";
+import { checkReadConditions, editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
+import { hasSourceVersionId, resolveCopySource } from "../copy-source.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, requireBucket, type S3Exchange, type S3Options, soughtNameOf, wholeDepot } from "../exchange.ts";
-import { askedOnce } from "../invocation.ts";
-import { tagOf } from "../object-facts.ts";
-import { makeVersion, retrieveVersion, tellVersion, versionIdFields } from "../object-version.ts";
+import {
+  allFilesBucket,
+  fileNameOf,
+  lookupNameOf,
+  requireBucket,
+  type S3Exchange,
+  type S3Options,
+} from "../exchange.ts";
+import { idempotentContext } from "../invocation.ts";
+import { etagOf } from "../object-facts.ts";
+import { createVersion, retrieveVersion, setVersionIdHeader, versionIdHeaders } from "../object-version.ts";
 import type { XmlFields } from "../xml.ts";
 import { lastModified } from "./list-objects.ts";
 
 /** CopyObject. Onto itself it changes what is said of the object, or its count: one entry of the log, and no bytes. */
 export async function copyObject(options: S3Options, exchange: S3Exchange): Promise<void> {
-  await sendXmlInTime(exchange, "CopyObjectResult", copy(options, exchange));
+  await sendXmlWithKeepAlive(exchange, "CopyObjectResult", copy(options, exchange));
 }
 
 async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields> {
   const { headers } = exchange.request;
   const name = fileNameOf(exchange);
-  const asked = askedOnce(exchange, { name, verb: "deposit" });
+  const context = idempotentContext(exchange, { name, operation: "deposit" });
   // Its source may have changed since, or be gone.
-  const former = (await options.depot.formerDeposit({ name, ...asked }))?.record;
-  if (former !== undefined) {
-    tellVersion(options, exchange, former);
-    return resultOf(former);
+  const previous = (await options.service.storedDeposit({ name, ...context }))?.record;
+  if (previous !== undefined) {
+    setVersionIdHeader(options, exchange, previous);
+    return resultOf(previous);
   }
   await requireBucket(options, exchange);
   const source = await openSource(options, exchange);
-  const isReplaced = directiveOf(headers, "x-amz-metadata-directive");
-  const isRetagged = directiveOf(headers, "x-amz-tagging-directive");
-  const { replicas, contentType, attributes } = objectTerms(headers, options.settings);
+  const isReplaced = isReplaceDirective(headers, "x-amz-metadata-directive");
+  const isRetagged = isReplaceDirective(headers, "x-amz-tagging-directive");
+  const { replicas, contentType, attributes } = parseObjectMetadata(headers, options.settings);
   const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
   // A source that is named by its id is restored, and never edited: also the current version.
-  const isItself = source.record.name === name && !namesVersion(headers);
-  const terms: FileTerms = {
+  const isSelfCopy = source.record.name === name && !hasSourceVersionId(headers);
+  const metadata: FileMetadata = {
     replicas,
     contentType: isReplaced ? contentType : undefined,
     attributes: {
-      ...(isReplaced ? { ...nothingSaid, ...others } : {}),
+      ...(isReplaced ? { ...clearedAttributes, ...others } : {}),
       ...(isRetagged ? { tags } : {}),
       ...(retention && { retention }),
       ...(isHeld && { isHeld }),
       // An ACL is never copied.
-      ...(isReplaced || isPublic || !isItself ? { isPublic } : {}),
+      ...(isReplaced || isPublic || !isSelfCopy ? { isPublic } : {}),
     },
   };
-  if (isItself) requireChange(headers, terms);
+  if (isSelfCopy) requireChange(headers, metadata);
   // For a checksum of another kind the bytes are read.
-  const isInPlace = isItself && headers["x-amz-checksum-algorithm"] === undefined;
-  if (isInPlace && !staysVersion(options, exchange, source.record)) {
-    const record = await changeInPlace(options, exchange, source.record, terms);
-    tellVersion(options, exchange, record);
+  const isInPlace = isSelfCopy && headers["x-amz-checksum-algorithm"] === undefined;
+  if (isInPlace && !keepsOldVersion(options, exchange, source.record)) {
+    const record = await changeInPlace(options, exchange, source.record, metadata);
+    setVersionIdHeader(options, exchange, record);
     return resultOf(record);
   }
   return resultOf(
-    await makeVersion(options, exchange, (blobId) => copyBytes(options, exchange, { source, terms, blobId })),
+    await createVersion(options, exchange, (blobId) => copyBytes(options, exchange, { source, metadata, blobId })),
   );
 }
 
 /** Whether the object is kept beside what the copy makes of it. */
-function staysVersion({ depot }: S3Options, { grant }: S3Exchange, { name, s3Version }: FileRecord): boolean {
-  const setting = depot.versions.s3.setting(grant, name);
+function keepsOldVersion({ service }: S3Options, { grant }: S3Exchange, { name, s3Version }: FileRecord): boolean {
+  const setting = service.versions.s3.versioning(grant, name);
   return setting === "enabled" || (setting === "suspended" && s3Version === "own");
 }
 
 function resultOf(record: FileRecord): XmlFields {
   return {
     LastModified: lastModified(record),
-    ETag: `"${tagOf(record)}"`,
+    ETag: `"${etagOf(record)}"`,
     ...checksumElements(record.attributes?.checksum),
   };
 }
 
-function directiveOf(headers: IncomingHttpHeaders, field: string): boolean {
+function isReplaceDirective(headers: IncomingHttpHeaders, field: string): boolean {
   const directive = headers[field] ?? "COPY";
   if (directive !== "COPY" && directive !== "REPLACE")
     throw new S3Error("InvalidArgument", `${field} must be COPY or REPLACE`);
@@ -93,20 +100,20 @@ function directiveOf(headers: IncomingHttpHeaders, field: string): boolean {
 /** The object that `x-amz-copy-source` names, where its own conditions hold. */
 export async function openSource(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
   const { headers } = exchange.request;
-  const { versionId, ...source } = await copySourceOf(options, exchange);
-  const at = { ...exchange, ...source };
-  await requireBucket(options, at);
-  const name = soughtNameOf(at);
+  const { versionId, ...source } = await resolveCopySource(options, exchange);
+  const sourceExchange = { ...exchange, ...source };
+  await requireBucket(options, sourceExchange);
+  const name = lookupNameOf(sourceExchange);
   // A program that moves an object deletes the source next, and would delete its copy.
-  if (at.bucket !== exchange.bucket && name === fileNameOf(exchange))
+  if (sourceExchange.bucket !== exchange.bucket && name === fileNameOf(exchange))
     throw new S3Error(
       "InvalidRequest",
-      `${at.bucket}/${at.key} and ${exchange.bucket}/${exchange.key} are one object: ${wholeDepot} shows the objects of all buckets`,
+      `${sourceExchange.bucket}/${sourceExchange.key} and ${exchange.bucket}/${exchange.key} are one object: ${allFilesBucket} shows the objects of all buckets`,
     );
   const retrieval = await retrieveSource(options, exchange, name, versionId);
   const { record } = retrieval;
   try {
-    checkRead(sourceConditions(headers), record, modifiedAtOf(record), options.clock.wallMs());
+    checkReadConditions(sourceConditions(headers), record, modifiedAtOf(record), options.clock.wallMs());
   } catch (error) {
     if (!(error instanceof S3Error)) throw error;
     // A copy has no reader that could go on with what it has, so `NotModified` is a failed condition too.
@@ -124,7 +131,7 @@ async function retrieveSource(
 ): Promise<Retrieval> {
   try {
     const retrieval = await retrieveVersion(options, exchange, name, versionId);
-    const { "x-amz-version-id": id } = versionIdFields(options, exchange, retrieval.record);
+    const { "x-amz-version-id": id } = versionIdHeaders(options, exchange, retrieval.record);
     if (id !== undefined) exchange.response.setHeader("x-amz-copy-source-version-id", id);
     return retrieval;
   } catch (error) {
@@ -140,9 +147,9 @@ function sourceConditions(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 }
 
 /** @throws {S3Error} `InvalidRequest` */
-function requireChange(headers: IncomingHttpHeaders, { attributes = {}, replicas }: FileTerms): void {
-  const saysClass = headers["x-amz-storage-class"] !== undefined || replicas !== undefined;
-  if (Object.keys(attributes).length === 0 && !saysClass && headers["x-amz-checksum-algorithm"] === undefined)
+function requireChange(headers: IncomingHttpHeaders, { attributes = {}, replicas }: FileMetadata): void {
+  const hasStorageClass = headers["x-amz-storage-class"] !== undefined || replicas !== undefined;
+  if (Object.keys(attributes).length === 0 && !hasStorageClass && headers["x-amz-checksum-algorithm"] === undefined)
     throw new S3Error(
       "InvalidRequest",
       "This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.",
@@ -153,49 +160,54 @@ async function changeInPlace(
   options: S3Options,
   exchange: S3Exchange,
   record: FileRecord,
-  terms: FileTerms,
+  metadata: FileMetadata,
 ): Promise<FileRecord> {
-  return options.depot.edit({
+  return options.service.edit({
     name: record.name,
-    terms,
+    metadata,
     // Programs renew the time of an object by what is said of it already.
-    isNewVersion: terms.contentType === undefined ? undefined : true,
+    isNewVersion: metadata.contentType === undefined ? undefined : true,
     preconditions: editConditions(exchange.request.headers, record, options.clock.wallMs()),
-    ...askedOnce(exchange, { name: record.name, verb: "edit" }),
+    ...idempotentContext(exchange, { name: record.name, operation: "edit" }),
   });
 }
 
 async function copyBytes(
   options: S3Options,
   exchange: S3Exchange,
-  { source, terms, blobId }: { readonly source: Retrieval; readonly terms: FileTerms; readonly blobId: BlobId },
+  {
+    source,
+    metadata,
+    blobId,
+  }: { readonly source: Retrieval; readonly metadata: FileMetadata; readonly blobId: BlobId },
 ): Promise<FileRecord> {
   const { headers } = exchange.request;
-  const { attributes: former, contentType } = source.record;
+  const { attributes: sourceAttributes, contentType } = source.record;
   const name = fileNameOf(exchange);
   // The parts do not come with the copy, and nothing could be held against a checksum of theirs.
-  const ofParts = former?.checksum?.of === "parts" ? former.checksum.algorithm : undefined;
-  const wanted = headers["x-amz-checksum-algorithm"] ?? ofParts;
+  const compositeAlgorithm =
+    sourceAttributes?.checksum?.of === "parts" ? sourceAttributes.checksum.algorithm : undefined;
+  const wanted = headers["x-amz-checksum-algorithm"] ?? compositeAlgorithm;
   const checksum =
     wanted === undefined ? undefined : await checksumOf(exchange, source, parseAlgorithm(String(wanted)));
-  const { record } = await options.depot.deposit({
+  const { record } = await options.service.deposit({
     name,
-    ...wholeCopy(exchange.response, source),
-    terms: {
-      ...terms,
-      contentType: terms.contentType ?? contentType,
+    ...copyDepositFields(exchange.response, source),
+    metadata: {
+      ...metadata,
+      contentType: metadata.contentType ?? contentType,
       attributes: {
         ...copiedAttributes(source.record),
         partSizes: undefined,
         partChecksums: undefined,
         ...(checksum && { checksum }),
-        ...terms.attributes,
+        ...metadata.attributes,
       },
     },
     preconditions: await writeConditions(options, exchange),
     isNewVersion: true,
     blobId,
-    ...askedOnce(exchange, { name, verb: "deposit" }),
+    ...idempotentContext(exchange, { name, operation: "deposit" }),
   });
   return record;
 }
@@ -206,11 +218,11 @@ async function checksumOf(
   algorithm: Checksum["algorithm"],
 ): Promise<Checksum> {
   const { blob, attributes } = source.record;
-  const known = attributes?.checksum;
-  if (known?.algorithm === algorithm && known.of === "bytes") return known;
-  const running = startChecksum(algorithm);
-  const all = { start: 0, end: blob.sizeBytes };
-  const pieces = readSource(exchange.response, source, all, (piece) => running.update(piece));
-  for await (const piece of pieces) passed([piece]);
-  return checksumOfBytes(algorithm, running);
+  const stored = attributes?.checksum;
+  if (stored?.algorithm === algorithm && stored.of === "bytes") return stored;
+  const running = createChecksum(algorithm);
+  const range = { start: 0, end: blob.sizeBytes };
+  const chunks = readSource(exchange.response, source, range, (chunk) => running.update(chunk));
+  for await (const chunk of chunks) freeTransient([chunk]);
+  return fullObjectChecksum(algorithm, running);
 }

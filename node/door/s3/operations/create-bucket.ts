@@ -3,19 +3,19 @@ import { isDeepStrictEqual } from "node:util";
 import type { Ownership } from "../../../catalog/folders/folder.ts";
 import { type PublicName, parsePublicName } from "../../../catalog/publications.ts";
 import { hasAcls } from "../../../catalog/visibility.ts";
-import { type NewBucket, requireCreation } from "../../../depot/folders/buckets.ts";
-import { sendNothing } from "../answer.ts";
-import { settingsOf } from "../bucket-settings.ts";
+import { type NewBucket, requireBucketCreate } from "../../../depot/folders/buckets.ts";
+import { sendEmpty } from "../answer.ts";
+import { bucketSettingsOf } from "../bucket-settings.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
 import { bucketExists, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
-import { isLaterAttempt, setOnce } from "../invocation.ts";
+import { idempotentBucketContext, isSdkRetry } from "../invocation.ts";
 import { lockRules } from "../object-lock.ts";
 import { publicationOf } from "../public/bucket-publication.ts";
 import { hasBody, readDocument } from "../read-document.ts";
 import { documentShape, text, unsupported } from "../xml-shape.ts";
-import { type Acl, aclIn } from "./acl.ts";
-import { ownershipIn } from "./kept-setting.ts";
-import { type Tags, tagSet, tagsOf } from "./tagging.ts";
+import { type Acl, parseAclHeaders } from "./acl.ts";
+import { parseOwnershipHeader } from "./kept-setting.ts";
+import { parseTagSet, type Tags, tagSet } from "./tagging.ts";
 
 const directoryBucket = unsupported("there are no directory buckets; create an ordinary one");
 const configuration = documentShape("CreateBucketConfiguration", {
@@ -40,24 +40,24 @@ interface Settings {
  */
 export async function createBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { bucket, grant } = exchange;
-  const { buckets } = options.depot;
+  const { buckets } = options.service;
   const name = parsePublicName(bucket);
   if (name === undefined) throw invalidBucketName(bucket);
-  const step = (said: string) => setOnce(exchange, said);
-  const asked = { ...step("creation"), step };
-  const isRetry = isLaterAttempt(exchange) && buckets.wasCreated(asked);
+  const step = (fingerprint: string) => idempotentBucketContext(exchange, fingerprint);
+  const context = { ...step("creation"), step };
+  const isRetry = isSdkRetry(exchange) && buckets.wasCreated(context);
   const isNew = isRetry || !(await bucketExists(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
-  if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), asked);
+  if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), context);
   // Another request may have created it first.
-  const other = isRetry ? undefined : differingSetting(options, exchange, settings);
-  if (other !== undefined)
+  const neededOperation = isRetry ? undefined : differingSetting(options, exchange, settings);
+  if (neededOperation !== undefined)
     throw new S3Error(
       "BucketAlreadyOwnedByYou",
-      `The bucket exists with other settings, and was not changed. To change them, use ${other}.`,
+      `The bucket exists with other settings, and was not changed. To change them, use ${neededOperation}.`,
       { BucketName: bucket },
     );
-  sendNothing(exchange, 200, { Location: `/${bucket}` });
+  sendEmpty(exchange, 200, { Location: `/${bucket}` });
 }
 
 /** `newName`: undefined where the bucket exists. */
@@ -68,16 +68,20 @@ async function readRequest(
 ): Promise<Settings> {
   const { request, grant, bucket } = exchange;
   const { headers } = request;
-  const inHeaders = { acl: aclIn(headers, grant), hasLocks: wantsLocks(headers), ownership: ownershipIn(headers) };
+  const inHeaders = {
+    acl: parseAclHeaders(headers, grant),
+    hasLocks: wantsLocks(headers),
+    ownership: parseOwnershipHeader(headers),
+  };
   if (inHeaders.acl === "public-read" && !hasAcls(inHeaders))
     throw new S3Error("InvalidBucketAclWithObjectOwnership", "A bucket with BucketOwnerEnforced cannot have an ACL");
   const requireRights = () => {
     if (newName !== undefined)
-      requireCreation(grant, prefixOf(bucket), newBucket(newName, { ...inHeaders, tags: undefined }));
+      requireBucketCreate(grant, prefixOf(bucket), newBucket(newName, { ...inHeaders, tags: undefined }));
   };
   // The bytes of an object whose key is empty come here, too, and must not seem to be kept.
   const { Tags } = hasBody(request) ? await readDocument(options, exchange, configuration, requireRights) : {};
-  return { ...inHeaders, tags: Tags?.Tag && tagsOf(Tags, "bucket") };
+  return { ...inHeaders, tags: Tags?.Tag && parseTagSet(Tags, "bucket") };
 }
 
 function newBucket(name: PublicName, { acl, hasLocks, ownership, tags }: Settings): NewBucket {
@@ -103,7 +107,7 @@ function differingSetting(
   if (hasLocks && lockRules(options, exchange).hasLocks !== true) return "PutObjectLockConfiguration";
   const isListed = publicationOf(options, exchange)?.isListedByAcl === true;
   if (acl !== undefined && isListed !== (acl === "public-read")) return "PutBucketAcl";
-  const existing = settingsOf(options, exchange);
+  const existing = bucketSettingsOf(options, exchange);
   if (ownership !== undefined && ownership !== existing.ownership) return "PutBucketOwnershipControls";
   return tags === undefined || isDeepStrictEqual(tags, { ...existing.tags }) ? undefined : "PutBucketTagging";
 }

@@ -7,24 +7,37 @@ import type { FileRecord } from "../../../catalog/types.ts";
 import { uniqueIdOf } from "../../../depot/history/s3-find.ts";
 import { markerIdOf, parseVersionId, type VersionId } from "../../../depot/history/version-id.ts";
 import type { FileChange } from "../../../depot/many/types.ts";
-import type { Removed } from "../../../depot/types.ts";
-import { wholeSecondMs } from "../../conditions.ts";
-import { sendNothing, sendXmlInTime } from "../answer.ts";
+import type { RemoveResult } from "../../../depot/types.ts";
+import { floorToSecondMs } from "../../conditions.ts";
+import { sendEmpty, sendXmlWithKeepAlive } from "../answer.ts";
 import { editConditions, preconditionFailed, writeConditions } from "../conditions.ts";
 import { noSuchVersion, S3Error, toS3Error } from "../errors.ts";
-import { askedBy, prefixOf, requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";
-import { fieldText } from "../field-text.ts";
-import { askedOnce, isLaterAttempt, manyAskedOnce } from "../invocation.ts";
-import { mayShorten } from "../object-lock.ts";
-import { askedVersion, markerFields, markerOf, unlessMissing, versionIn } from "../object-version.ts";
+import {
+  lookupNameOf,
+  prefixOf,
+  requestContextOf,
+  requireBucket,
+  type S3Exchange,
+  type S3Options,
+} from "../exchange.ts";
+import { headerValue } from "../field-text.ts";
+import { idempotentBatchContext, idempotentContext, isSdkRetry } from "../invocation.ts";
+import { bypassesGovernance } from "../object-lock.ts";
+import {
+  deleteMarkerHeaders,
+  findDeleteMarker,
+  ignoreNotFound,
+  requestedVersionId,
+  requireVersionId,
+} from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { mayChangeSomething } from "../rights.ts";
+import { requireAnyWrite } from "../rights.ts";
 import { escapeXml, type XmlFields } from "../xml.ts";
 import { documentShape, flag, group, list, type Parsed, text } from "../xml-shape.ts";
 
 const maxKeys = 1000;
 /** The elements around the key and the id of the version, and why it could not be deleted. */
-const mostBytesOfError = 512;
+const maxErrorEntryBytes = 512;
 
 /** Several times the longest real value. Conditions go into the log, so those of all objects together must stay small. */
 const shortText = text(256);
@@ -39,7 +52,7 @@ const deleteDocument = documentShape("Delete", { Object: list(objectShape, maxKe
 type ObjectElement = Parsed<typeof objectShape>;
 
 /** What must be so of an object for its deletion, besides the usual conditions; undefined: anything. */
-interface Expected {
+interface DeleteConditions {
   readonly sizeBytes: string | undefined;
   readonly modifiedAt: string | undefined;
 }
@@ -48,24 +61,24 @@ interface Expected {
 export async function deleteObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { headers } = exchange.request;
   const expected = {
-    sizeBytes: fieldText(headers["x-amz-if-match-size"]),
-    modifiedAt: fieldText(headers["x-amz-if-match-last-modified-time"]),
+    sizeBytes: headerValue(headers["x-amz-if-match-size"]),
+    modifiedAt: headerValue(headers["x-amz-if-match-last-modified-time"]),
   };
-  const versionId = askedVersion(options, exchange);
+  const versionId = requestedVersionId(options, exchange);
   if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
   const removed = await remove(options, exchange, headers, expected);
   // A bucket may end with its last object, whose deletion may be asked for again.
   if (removed === undefined) await requireBucket(options, exchange);
-  const marker = await markerLeftBy(options, exchange, removed);
-  sendNothing(exchange, 204, marker === undefined ? {} : markerFields(marker));
+  const marker = await resultingMarkerId(options, exchange, removed);
+  sendEmpty(exchange, 204, marker === undefined ? {} : deleteMarkerHeaders(marker));
 }
 
-async function markerLeftBy(
+async function resultingMarkerId(
   options: S3Options,
   exchange: S3Exchange,
-  removed: Removed | undefined,
+  removed: RemoveResult | undefined,
 ): Promise<string | undefined> {
-  return removed?.marker === undefined ? await markerOf(options, exchange) : markerIdOf(removed.marker);
+  return removed?.marker === undefined ? await findDeleteMarker(options, exchange) : markerIdOf(removed.marker);
 }
 
 /** Ends a version for good, or takes a delete marker away. */
@@ -73,38 +86,38 @@ async function deleteVersion(
   options: S3Options,
   exchange: S3Exchange,
   versionId: string,
-  expected: Expected,
+  expected: DeleteConditions,
 ): Promise<void> {
-  const { s3 } = options.depot.versions;
-  const id = versionIn(versionId);
+  const { s3 } = options.service.versions;
+  const id = requireVersionId(versionId);
   await requireBucket(options, exchange);
-  const isMarker = await unlessMissing(async () => {
-    const name = soughtNameOf(exchange);
-    const meant = await requireVersion(options, exchange, id, exchange.request.headers, expected);
-    const { commands, ...asked } = askedOnce(exchange, { name, verb: "remove" });
-    const removals = [{ name, id: meant.id, commands }];
-    const [refusal] = (await s3.remove({ ...asked, removals, mayShorten: mayShorten(exchange) })).values();
+  const isMarker = await ignoreNotFound(async () => {
+    const name = lookupNameOf(exchange);
+    const target = await resolveVersion(options, exchange, id, exchange.request.headers, expected);
+    const { idempotency, ...context } = idempotentContext(exchange, { name, operation: "remove" });
+    const removals = [{ name, id: target.id, idempotency }];
+    const [refusal] = (await s3.remove({ ...context, removals, mayShorten: bypassesGovernance(exchange) })).values();
     if (refusal !== undefined) throw refusal;
-    return meant.isMarker;
+    return target.isMarker;
   });
-  sendNothing(exchange, 204, isMarker === true ? markerFields(versionId) : { "x-amz-version-id": versionId });
+  sendEmpty(exchange, 204, isMarker === true ? deleteMarkerHeaders(versionId) : { "x-amz-version-id": versionId });
 }
 
 /**
  * What a version is does not change, but for what is said of it: so its conditions can be looked at before. Returns an id that names no
  * other one later. @throws {S3Error} `PreconditionFailed`
  */
-async function requireVersion(
-  { depot, clock }: S3Options,
+async function resolveVersion(
+  { service, clock }: S3Options,
   exchange: S3Exchange,
   id: VersionId,
   conditions: IncomingHttpHeaders,
-  expected: Expected,
+  expected: DeleteConditions,
 ): Promise<{ readonly id: VersionId; readonly isMarker: boolean }> {
-  const entry = await depot.versions.s3.find(exchange.grant, soughtNameOf(exchange), id);
+  const entry = await service.versions.s3.find(exchange.grant, lookupNameOf(exchange), id);
   if (entry?.type === "version") {
     editConditions(conditions, entry.record, clock.wallMs());
-    requireExpected(entry.record, expected);
+    checkDeleteConditions(entry.record, expected);
   }
   const seen = entry === undefined ? "none" : uniqueIdOf(entry);
   return { id: id.type === "null" ? { ...id, seen } : id, isMarker: (entry ?? id).type === "marker" };
@@ -115,56 +128,65 @@ async function remove(
   options: S3Options,
   exchange: S3Exchange,
   conditions: IncomingHttpHeaders,
-  expected: Expected,
-): Promise<Removed | undefined> {
-  return await unlessMissing(async () => {
-    const { name, preconditions, needsNoFile } = await removalOf(options, exchange, conditions, expected);
-    const asked = askedOnce(exchange, { name, verb: "remove", said: [conditions["if-match"], expected] });
-    return await options.depot.remove(name, { ...preconditions, ...asked, needsNoFile });
+  expected: DeleteConditions,
+): Promise<RemoveResult | undefined> {
+  return await ignoreNotFound(async () => {
+    const { name, preconditions, needsNoFile } = await prepareRemoval(options, exchange, conditions, expected);
+    const context = idempotentContext(exchange, {
+      name,
+      operation: "remove",
+      fingerprint: [conditions["if-match"], expected],
+    });
+    return await options.service.remove(name, { ...preconditions, ...context, needsNoFile });
   });
 }
 
 /** @throws {DepositoError} `file-not-found`; {S3Error} `PreconditionFailed` */
-async function removalOf(
+async function prepareRemoval(
   options: S3Options,
   exchange: S3Exchange,
   conditions: IncomingHttpHeaders,
-  { sizeBytes, modifiedAt }: Expected,
+  { sizeBytes, modifiedAt }: DeleteConditions,
 ): Promise<Extract<FileChange, { type: "remove" }>> {
-  const name = soughtNameOf(exchange);
+  const name = lookupNameOf(exchange);
   const preconditions = await writeConditions(options, exchange, conditions);
   let { ifMatch } = preconditions;
-  const isOfOne = ifMatch?.type === "tags" || sizeBytes !== undefined || modifiedAt !== undefined;
+  const isConditional = ifMatch?.type === "tags" || sizeBytes !== undefined || modifiedAt !== undefined;
   // A first attempt has left no delete marker itself; and nothing that is said of an object holds of one.
-  if (isOfOne && !isLaterAttempt(exchange) && (await markerOf(options, exchange)) !== undefined)
+  if (isConditional && !isSdkRetry(exchange) && (await findDeleteMarker(options, exchange)) !== undefined)
     throw preconditionFailed("If-Match");
   if (sizeBytes !== undefined || modifiedAt !== undefined) {
-    const record = await options.depot.record(exchange.grant, name);
-    requireExpected(record, { sizeBytes, modifiedAt });
+    const record = await options.service.record(exchange.grant, name);
+    checkDeleteConditions(record, { sizeBytes, modifiedAt });
     // The log knows tags only: what was looked at here must still stand there.
     if (ifMatch?.type !== "tags") ifMatch = { type: "tags", tags: [fileTag(record.blob.sha256)] };
   }
-  const needsNoFile = options.depot.versions.s3.setting(exchange.grant, name) === undefined ? undefined : true;
+  const needsNoFile = options.service.versions.s3.versioning(exchange.grant, name) === undefined ? undefined : true;
   return { type: "remove", name, preconditions: { ...preconditions, ifMatch }, needsNoFile };
 }
 
 /** @throws {S3Error} `PreconditionFailed` */
-function requireExpected(record: FileRecord, { sizeBytes, modifiedAt }: Expected): void {
-  const isOther = Number(sizeBytes ?? record.blob.sizeBytes) !== record.blob.sizeBytes;
-  const changedMs = wholeSecondMs(modifiedAtOf(record));
-  const isNewer = modifiedAt !== undefined && wholeSecondMs(Date.parse(modifiedAt)) !== changedMs;
-  if (isOther || isNewer) throw preconditionFailed(isOther ? "Size" : "LastModifiedTime");
+function checkDeleteConditions(record: FileRecord, { sizeBytes, modifiedAt }: DeleteConditions): void {
+  const sizeDiffers = Number(sizeBytes ?? record.blob.sizeBytes) !== record.blob.sizeBytes;
+  const changedMs = floorToSecondMs(modifiedAtOf(record));
+  const timeDiffers = modifiedAt !== undefined && floorToSecondMs(Date.parse(modifiedAt)) !== changedMs;
+  if (sizeDiffers || timeDiffers) throw preconditionFailed(sizeDiffers ? "Size" : "LastModifiedTime");
 }
 
 /** DeleteObjects: up to 1,000 keys of a bucket, of which the answer says each that could not be deleted. */
 export async function deleteObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, deleteDocument, mayChangeSomething);
+  const document = await readDocument(options, exchange, deleteDocument, requireAnyWrite);
   const { Object: objects = [], Quiet: isQuiet = false } = document;
   if (objects.length === 0) throw new S3Error("MalformedXML", `a request deletes 1 to ${maxKeys} objects`);
-  const repeated = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);
-  const repeatedBytes = repeated.reduce((sum, each) => sum + escapeXml(each).length * 3, 0);
-  const longestBytes = repeatedBytes + objects.length * mostBytesOfError;
-  await sendXmlInTime(exchange, "DeleteResult", deleteEach(options, exchange, objects, isQuiet), longestBytes);
+  const echoed = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);
+  const echoedBytes = echoed.reduce((sum, echo) => sum + escapeXml(echo).length * 3, 0);
+  const maxResponseBytes = echoedBytes + objects.length * maxErrorEntryBytes;
+  await sendXmlWithKeepAlive(
+    exchange,
+    "DeleteResult",
+    deleteEach(options, exchange, objects, isQuiet),
+    maxResponseBytes,
+  );
 }
 
 async function deleteEach(
@@ -173,55 +195,56 @@ async function deleteEach(
   objects: readonly ObjectElement[],
   isQuiet: boolean,
 ): Promise<XmlFields> {
-  const wishes: Wish[] = [];
-  for (const object of objects) wishes.push(await wishIn(options, { ...exchange, key: object.Key ?? "" }, object));
-  const said = objects.map((object) => [object.Key, object.ETag, expectedIn(object)]);
-  const results = await carryOut(options, exchange, wishes, said);
+  const deletions: Deletion[] = [];
+  for (const object of objects)
+    deletions.push(await prepareDeletion(options, { ...exchange, key: object.Key ?? "" }, object));
+  const fingerprint = objects.map((object) => [object.Key, object.ETag, conditionsOf(object)]);
+  const results = await executeDeletions(options, exchange, deletions, fingerprint);
   const errors: XmlFields[] = [];
   const deleted: XmlFields[] = [];
-  let wasAnyThere = false;
-  for (const [at, object] of objects.entries()) {
+  let anyExisted = false;
+  for (const [index, object] of objects.entries()) {
     const Key = object.Key ?? "";
     const VersionId = object.VersionId || undefined;
     const name = prefixOf(exchange.bucket) + Key;
-    const result = results[at];
+    const result = results[index];
     const error = result instanceof Error ? result : undefined;
-    wasAnyThere ||= error === undefined;
+    anyExisted ||= error === undefined;
     if (error === undefined || hasCode(error, "file-not-found")) {
-      const wish = wishes[at];
+      const deletion = deletions[index];
       const removed = result instanceof Error ? undefined : result;
       const marker =
-        wish?.type === "version"
-          ? wish.isMarker && VersionId
-          : await markerLeftBy(options, { ...exchange, key: Key }, removed);
+        deletion?.type === "version"
+          ? deletion.isMarker && VersionId
+          : await resultingMarkerId(options, { ...exchange, key: Key }, removed);
       deleted.push({ Key, VersionId, ...(marker && { DeleteMarker: true, DeleteMarkerVersionId: marker }) });
       continue;
     }
-    const known = toS3Error(error);
-    if (known === undefined) throw error;
-    errors.push({ Key, VersionId, Code: known.code, Message: known.message });
-    exchange.response.locals.audit?.notChanged(name, known.status >= 500 ? "failed" : "refused");
+    const s3Error = toS3Error(error);
+    if (s3Error === undefined) throw error;
+    errors.push({ Key, VersionId, Code: s3Error.code, Message: s3Error.message });
+    exchange.response.locals.audit?.logUnchanged(name, s3Error.status >= 500 ? "failed" : "refused");
   }
-  if (!wasAnyThere) await requireBucket(options, exchange);
+  if (!anyExisted) await requireBucket(options, exchange);
   return { Deleted: isQuiet ? [] : deleted, Error: errors };
 }
 
 /** What a request asks for one of its objects, or why it does not happen. */
-type Wish =
+type Deletion =
   | Extract<FileChange, { type: "remove" }>
   | { readonly type: "version"; readonly name: FileName; readonly id: VersionId; readonly isMarker: boolean }
   | { readonly type: "refused"; readonly refusal: Error };
 
-async function wishIn(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Wish> {
+async function prepareDeletion(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Deletion> {
   const query = new Map(object.VersionId ? [["versionId", object.VersionId]] : []);
   const conditions = { "if-match": object.ETag };
   try {
-    const versionId = askedVersion(options, { ...exchange, query });
-    if (versionId === undefined) return await removalOf(options, exchange, conditions, expectedIn(object));
+    const versionId = requestedVersionId(options, { ...exchange, query });
+    if (versionId === undefined) return await prepareRemoval(options, exchange, conditions, conditionsOf(object));
     const id = parseVersionId(versionId);
     if (id === undefined) throw noSuchVersion();
-    const meant = await requireVersion(options, exchange, id, conditions, expectedIn(object));
-    return { type: "version", name: soughtNameOf(exchange), ...meant };
+    const target = await resolveVersion(options, exchange, id, conditions, conditionsOf(object));
+    return { type: "version", name: lookupNameOf(exchange), ...target };
   } catch (error) {
     if (!(error instanceof Error) || toS3Error(error) === undefined) throw error;
     return { type: "refused", refusal: error };
@@ -229,34 +252,42 @@ async function wishIn(options: S3Options, exchange: S3Exchange, object: ObjectEl
 }
 
 /** Returns what came of each, or why it was refused, in the order of the wishes. */
-async function carryOut(
-  { depot }: S3Options,
+async function executeDeletions(
+  { service }: S3Options,
   exchange: S3Exchange,
-  wishes: readonly Wish[],
-  said: unknown,
-): Promise<readonly (Error | Removed | undefined)[]> {
-  const removals = wishes.filter((wish) => wish.type === "remove");
-  const removed = (await depot.changeMany(manyAskedOnce(exchange, said), removals)).values();
-  const { s3 } = depot.versions;
-  const once = manyAskedOnce(exchange, [said, "versions"]).commands;
-  const byId = wishes.flatMap((wish) => {
-    if (wish.type !== "version") return [];
+  deletions: readonly Deletion[],
+  fingerprint: unknown,
+): Promise<readonly (Error | RemoveResult | undefined)[]> {
+  const removals = deletions.filter((deletion) => deletion.type === "remove");
+  const removed = (await service.changeBatch(idempotentBatchContext(exchange, fingerprint), removals)).values();
+  const { s3 } = service.versions;
+  const batchCommands = idempotentBatchContext(exchange, [fingerprint, "versions"]).idempotency;
+  const byId = deletions.flatMap((deletion) => {
+    if (deletion.type !== "version") return [];
     // Another object may be `null` when the request is repeated.
-    const mayFollow = wish.id.type === "null" && s3.setting(exchange.grant, wish.name) === "suspended";
-    return { ...wish, commands: mayFollow ? once?.ofFile({ name: wish.name, verb: "remove" }) : undefined };
+    const needsIdempotency =
+      deletion.id.type === "null" && s3.versioning(exchange.grant, deletion.name) === "suspended";
+    return {
+      ...deletion,
+      idempotency: needsIdempotency ? batchCommands?.forFile({ name: deletion.name, operation: "remove" }) : undefined,
+    };
   });
-  const refusals = await s3.remove({ ...askedBy(exchange), removals: byId, mayShorten: mayShorten(exchange) });
+  const refusals = await s3.remove({
+    ...requestContextOf(exchange),
+    removals: byId,
+    mayShorten: bypassesGovernance(exchange),
+  });
   const refused = byId.map((removal) => refusals.get(removal)).values();
-  return wishes.map((wish) => {
-    if (wish.type === "refused") return wish.refusal;
-    if (wish.type === "version") return refused.next().value;
+  return deletions.map((deletion) => {
+    if (deletion.type === "refused") return deletion.refusal;
+    if (deletion.type === "version") return refused.next().value;
     const result = removed.next().value;
     if (result === undefined || "refusal" in result) return result?.refusal;
-    return result.answer.type === "removed" ? result.answer : undefined;
+    return result.value.type === "removed" ? result.value : undefined;
   });
 }
 
-function expectedIn(object: ObjectElement): Expected {
+function conditionsOf(object: ObjectElement): DeleteConditions {
   return {
     sizeBytes: object.Size,
     modifiedAt: object.LastModifiedTime,

@@ -3,80 +3,84 @@ import type { Checksum } from "../../../catalog/attributes.ts";
 import { modifiedAtOf } from "../../../catalog/file-changes.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { Retrieval } from "../../../depot/types.ts";
-import { wholeSecondMs } from "../../conditions.ts";
+import { floorToSecondMs } from "../../conditions.ts";
 import type { Exchange } from "../../exchange.ts";
-import { cacheFields, fileFields, keptFields } from "../../file-facts.ts";
-import { type ChosenBytes, chooseBytes, sendFile } from "../../send-file.ts";
-import { policyOfLink } from "../../shown-file.ts";
-import { requestIdField, sendNothing } from "../answer.ts";
-import { addAttributes, fieldFrom } from "../attributes.ts";
+import { cacheHeadersOf, fileHeadersOf, storedHeaders } from "../../file-facts.ts";
+import { type SelectedRange, selectRange, sendFile } from "../../send-file.ts";
+import { linkSecurityPolicyOf } from "../../shown-file.ts";
+import { requestIdHeader, sendEmpty } from "../answer.ts";
+import { addAttributeHeaders, toHeaderValue } from "../attributes.ts";
 import { partChecksum } from "../checksums.ts";
-import { checkRead, tagsOf } from "../conditions.ts";
+import { checkReadConditions, etagsOf } from "../conditions.ts";
 import { S3Error } from "../errors.ts";
-import { requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";
-import { tagsToCopy } from "../minio.ts";
-import { storageClassOf, tagOf } from "../object-facts.ts";
-import { lockFields } from "../object-lock.ts";
-import { markerFields, markerOf, retrieveVersion, versionIdFields } from "../object-version.ts";
-import { expirationFields } from "./bucket-lifecycle.ts";
+import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { taggingHeader } from "../minio.ts";
+import { etagOf, storageClassOf } from "../object-facts.ts";
+import { lockHeaders } from "../object-lock.ts";
+import { deleteMarkerHeaders, findDeleteMarker, retrieveVersion, versionIdHeaders } from "../object-version.ts";
+import { expirationHeaders } from "./bucket-lifecycle.ts";
 
 /** Header fields that a link may set for whoever follows it. */
-const overrides = ["Content-Type", ...Object.values(keptFields)].map(
+const responseOverrides = ["Content-Type", ...Object.values(storedHeaders)].map(
   (field) => [`response-${field.toLowerCase()}`, field] as const,
 );
 
 /** Whether a parameter of the query sets such a field. */
-export function isOverride(name: string): boolean {
-  return overrides.some(([parameter]) => parameter === name);
+export function isResponseOverride(name: string): boolean {
+  return responseOverrides.some(([parameter]) => parameter === name);
 }
 
 /** GetObject and HeadObject. */
 export async function getObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   if (exchange.request.headers["x-amz-server-side-encryption-customer-algorithm"] !== undefined)
     throw new S3Error("InvalidRequest", "Objects are not encrypted by the nodes. Leave out the customer key (SSE-C).");
-  const beganMs = options.clock.monotonicMs();
+  const startMs = options.clock.monotonicMs();
   const retrieval = await retrieve(options, exchange);
   const { record } = retrieval;
-  if (isKnown(options, exchange, record)) return;
-  const { checksum, partsCount, ...bytes } = bytesFor(exchange, retrieval);
-  const described = {
+  if (sendIfNotModified(options, exchange, record)) return;
+  const { checksum, partsCount, ...bytes } = selectBytes(exchange, retrieval);
+  const headerMap = {
     ...objectHeaders(options, exchange, record, checksum),
-    ...versionIdFields(options, exchange, record),
+    ...versionIdHeaders(options, exchange, record),
   };
-  if (partsCount !== undefined) described["x-amz-mp-parts-count"] = partsCount;
-  const headers = listOf({ ...described, ...requestIdField(exchange) });
-  await sendFile(options, options.requests, exchange, { retrieval, bytes, headers, beganMs });
+  if (partsCount !== undefined) headerMap["x-amz-mp-parts-count"] = partsCount;
+  const headers = flattenHeaders({ ...headerMap, ...requestIdHeader(exchange) });
+  await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
 }
 
 /** Answers a reader that has these very bytes. @throws {S3Error} `PreconditionFailed` */
-export function isKnown(options: S3Options, exchange: Exchange, record: FileRecord): boolean {
+export function sendIfNotModified(options: S3Options, exchange: Exchange, record: FileRecord): boolean {
   try {
-    checkRead(exchange.request.headers, record, modifiedAtOf(record), options.clock.wallMs());
+    checkReadConditions(exchange.request.headers, record, modifiedAtOf(record), options.clock.wallMs());
     return false;
   } catch (error) {
     // What a cache has to go on with (RFC 9110 §15.4.5).
     if (!(error instanceof S3Error && error.code === "NotModified")) throw error;
-    sendNothing(exchange, 304, { ...versionFields(record), ...cacheFields(record) });
+    sendEmpty(exchange, 304, { ...validatorHeaders(record), ...cacheHeadersOf(record) });
     return true;
   }
 }
 
 /** What tells these bytes from others under the same name. */
-export function versionFields(record: FileRecord): { readonly ETag: string; readonly "Last-Modified": string } {
-  const modifiedAt = new Date(wholeSecondMs(modifiedAtOf(record)));
-  return { ETag: `"${tagOf(record)}"`, "Last-Modified": modifiedAt.toUTCString() };
+export function validatorHeaders(record: FileRecord): { readonly ETag: string; readonly "Last-Modified": string } {
+  const modifiedAt = new Date(floorToSecondMs(modifiedAtOf(record)));
+  return { ETag: `"${etagOf(record)}"`, "Last-Modified": modifiedAt.toUTCString() };
 }
 
 async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
   const versionId = exchange.query.get("versionId");
   try {
-    return await retrieveVersion(options, exchange, soughtNameOf(exchange), versionId);
+    return await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId);
   } catch (error) {
     // Which of both is missing matters to those who make buckets by themselves.
     if (exchange.request.method === "GET") await requireBucket(options, exchange);
     const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";
-    const marker = isMarker ? versionId : versionId === undefined ? await markerOf(options, exchange) : undefined;
-    if (marker !== undefined) exchange.response.setHeaders(new Map(Object.entries(markerFields(marker))));
+    const marker = isMarker
+      ? versionId
+      : versionId === undefined
+        ? await findDeleteMarker(options, exchange)
+        : undefined;
+    if (marker !== undefined) exchange.response.setHeaders(new Map(Object.entries(deleteMarkerHeaders(marker))));
     if (isMarker) exchange.response.setHeader("Allow", "DELETE");
     throw error;
   }
@@ -92,26 +96,26 @@ function objectHeaders(
   const storageClass = storageClassOf(record, options.defaultReplicas);
   const wantsChecksum = String(request.headers["x-amz-checksum-mode"]).toUpperCase() === "ENABLED";
   const headers: OutgoingHttpHeaders = {
-    ...fileFields(record),
-    ...versionFields(record),
-    ...expirationFields(options, record),
+    ...fileHeadersOf(record),
+    ...validatorHeaders(record),
+    ...expirationHeaders(options, record),
     // What lets a reader in is the link itself, which may stand in any page.
     "Cross-Origin-Resource-Policy": "cross-origin",
   };
   if (storageClass !== "STANDARD") headers["x-amz-storage-class"] = storageClass;
   if (record.attributes !== undefined) {
-    addAttributes(headers, record.attributes, wantsChecksum ? checksum : undefined);
-    Object.assign(headers, tagsToCopy(request.headers, record.attributes), lockFields(record.attributes));
+    addAttributeHeaders(headers, record.attributes, wantsChecksum ? checksum : undefined);
+    Object.assign(headers, taggingHeader(request.headers, record.attributes), lockHeaders(record.attributes));
   }
-  for (const [parameter, field] of overrides) {
+  for (const [parameter, field] of responseOverrides) {
     const value = query.get(parameter);
-    if (value !== undefined) headers[field] = fieldFrom(parameter, value);
+    if (value !== undefined) headers[field] = toHeaderValue(parameter, value);
   }
-  headers["Content-Security-Policy"] = policyOfLink(String(headers["Content-Type"]));
+  headers["Content-Security-Policy"] = linkSecurityPolicyOf(String(headers["Content-Type"]));
   return headers;
 }
 
-interface ObjectBytes extends ChosenBytes {
+interface ObjectBytes extends SelectedRange {
   /** Of these very bytes; undefined: none is kept. */
   readonly checksum: Checksum | undefined;
   /** Where one of several was asked for. */
@@ -119,13 +123,13 @@ interface ObjectBytes extends ChosenBytes {
 }
 
 /** A part by its number, a range, or all. @throws {S3Error} `InvalidRange`, `InvalidPart`, `InvalidRequest` */
-export function bytesFor({ request, query }: S3Exchange, { record }: Retrieval): ObjectBytes {
+export function selectBytes({ request, query }: S3Exchange, { record }: Retrieval): ObjectBytes {
   const { sizeBytes } = record.blob;
   const partNumber = query.get("partNumber");
   if (partNumber !== undefined && request.headers.range !== undefined)
     throw new S3Error("InvalidRequest", "Send either Range or partNumber, not both.");
-  if (partNumber !== undefined) return partOf(record, partNumber);
-  const bytes = chooseBytes(request.headers, tagsOf(record), sizeBytes);
+  if (partNumber !== undefined) return selectPart(record, partNumber);
+  const bytes = selectRange(request.headers, etagsOf(record), sizeBytes);
   if (bytes !== undefined)
     return { ...bytes, checksum: bytes.status === 200 ? record.attributes?.checksum : undefined };
   throw new S3Error("InvalidRange", "The requested range is not satisfiable", {
@@ -134,7 +138,7 @@ export function bytesFor({ request, query }: S3Exchange, { record }: Retrieval):
   });
 }
 
-function partOf({ blob, attributes }: FileRecord, text: string): ObjectBytes {
+function selectPart({ blob, attributes }: FileRecord, text: string): ObjectBytes {
   const sizes = attributes?.partSizes ?? [blob.sizeBytes];
   const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   const sizeBytes = sizes[number - 1];
@@ -148,8 +152,8 @@ function partOf({ blob, attributes }: FileRecord, text: string): ObjectBytes {
   return { ...bytes, checksum, partsCount: sizes.length };
 }
 
-/** Names and values in turn, as `beginReply` wants them. */
-export function listOf(headers: OutgoingHttpHeaders): OutgoingHttpHeader[] {
+/** Names and values in turn, as `startResponse` wants them. */
+export function flattenHeaders(headers: OutgoingHttpHeaders): OutgoingHttpHeader[] {
   const list: OutgoingHttpHeader[] = [];
   for (const name in headers) if (headers[name] !== undefined) list.push(name, headers[name]);
   return list;

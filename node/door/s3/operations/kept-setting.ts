@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { type Ownership, ownerships, publicBlocks } from "../../../catalog/folders/folder.ts";
-import { sendNothing, sendXml } from "../answer.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { changeSettings, readSettings, removeSetting } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
 import { type Operation, requireBucket } from "../exchange.ts";
 import { hasBody, readDocument } from "../read-document.ts";
-import { mayChangeBucket } from "../rights.ts";
+import { requireChangeBucket } from "../rights.ts";
 import { type DocumentShape, documentShape, flag, group, text, unsupported } from "../xml-shape.ts";
-import { refusalOfSubresource } from "./unmet-wishes.ts";
+import { unsupportedSubresource } from "./unmet-wishes.ts";
 
 const blocksDocument = documentShape(
   "PublicAccessBlockConfiguration",
@@ -26,13 +26,13 @@ export const publicAccessBlock: Readonly<Record<string, Operation>> = {
     sendXml(exchange, blocksDocument.root, fields);
   },
   "PUT publicAccessBlock": async (options, exchange) => {
-    const document = await readDocument(options, exchange, blocksDocument, mayChangeBucket);
+    const document = await readDocument(options, exchange, blocksDocument, requireChangeBucket);
     await changeSettings(options, exchange, { blocks: publicBlocks.filter((block) => document[block] === true) });
-    sendNothing(exchange, 200);
+    sendEmpty(exchange, 200);
   },
   "DELETE publicAccessBlock": async (options, exchange) => {
     await removeSetting(options, exchange, "blocks");
-    sendNothing(exchange, 204);
+    sendEmpty(exchange, 204);
   },
 };
 
@@ -49,34 +49,34 @@ export const ownershipControls: Readonly<Record<string, Operation>> = {
     sendXml(exchange, ownershipDocument.root, { Rule: { ObjectOwnership: ownership } });
   },
   "PUT ownershipControls": async (options, exchange) => {
-    const { Rule } = await readDocument(options, exchange, ownershipDocument, mayChangeBucket);
-    const ownership = ownerships.find((each) => each === Rule?.ObjectOwnership);
+    const { Rule } = await readDocument(options, exchange, ownershipDocument, requireChangeBucket);
+    const ownership = ownerships.find((candidate) => candidate === Rule?.ObjectOwnership);
     if (ownership === undefined)
       throw new S3Error("MalformedXML", `one Rule with an ObjectOwnership is needed: ${ownerships.join(", ")}`);
     await changeSettings(options, exchange, { ownership });
-    sendNothing(exchange, 200);
+    sendEmpty(exchange, 200);
   },
   "DELETE ownershipControls": async (options, exchange) => {
     await removeSetting(options, exchange, "ownership");
-    sendNothing(exchange, 204);
+    sendEmpty(exchange, 204);
   },
 };
 
 /** That of a new bucket. @throws {S3Error} `InvalidArgument` */
-export function ownershipIn({ "x-amz-object-ownership": header }: IncomingHttpHeaders): Ownership | undefined {
-  const ownership = ownerships.find((each) => each === header);
+export function parseOwnershipHeader({ "x-amz-object-ownership": header }: IncomingHttpHeaders): Ownership | undefined {
+  const ownership = ownerships.find((candidate) => candidate === header);
   if (header === undefined || ownership !== undefined) return ownership;
   throw new S3Error("InvalidArgument", `x-amz-object-ownership must be one of ${ownerships.join(", ")}`);
 }
 
 /** A setting that can only be what it is: `shape` refuses every other value. */
-function onlyAsItIs(name: string, shape: DocumentShape): Readonly<Record<string, Operation>> {
+function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<string, Operation>> {
   return {
     [`PUT ${name}`]: async (options, exchange) => {
       await requireBucket(options, exchange);
-      if (!hasBody(exchange.request)) throw refusalOfSubresource(`PUT ?${name}`, name);
-      await readDocument(options, exchange, shape, mayChangeBucket);
-      sendNothing(exchange, 200);
+      if (!hasBody(exchange.request)) throw unsupportedSubresource(`PUT ?${name}`, name);
+      await readDocument(options, exchange, shape, requireChangeBucket);
+      sendEmpty(exchange, 200);
     },
   };
 }
@@ -86,15 +86,15 @@ const notification = unsupported("nodes do not announce what becomes of objects"
 const logging = unsupported("use the audit log of the nodes", []);
 
 /** Switching off what is not there. */
-export const switchedOff: Readonly<Record<string, Operation>> = {
-  ...onlyAsItIs(
+export const fixedSettings: Readonly<Record<string, Operation>> = {
+  ...fixedSetting(
     "accelerate",
     documentShape("AccelerateConfiguration", {
       Status: unsupported("acceleration can only be Suspended", ["", "Suspended"]),
     }),
   ),
-  ...onlyAsItIs("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
-  ...onlyAsItIs(
+  ...fixedSetting("logging", documentShape("BucketLoggingStatus", { LoggingEnabled: logging })),
+  ...fixedSetting(
     "notification",
     documentShape("NotificationConfiguration", {
       TopicConfiguration: notification,
@@ -103,7 +103,7 @@ export const switchedOff: Readonly<Record<string, Operation>> = {
       EventBridgeConfiguration: notification,
     }),
   ),
-  ...onlyAsItIs(
+  ...fixedSetting(
     "requestPayment",
     documentShape("RequestPaymentConfiguration", { Payer: unsupported("it can only be BucketOwner", ["BucketOwner"]) }),
   ),

@@ -1,19 +1,25 @@
 import { modifiedAtOf } from "../../../catalog/file-changes.ts";
 import type { FileRecord } from "../../../catalog/types.ts";
 import type { ListPage } from "../../../depot/types.ts";
-import { wholeSecondMs } from "../../conditions.ts";
+import { floorToSecondMs } from "../../conditions.ts";
 import { isoTime } from "../../iso-time.ts";
 import { sendXmlBytes } from "../answer.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object-facts.ts";
-import { objectList } from "../object-list.ts";
-import { encodingIn, type NameEncoding, numberIn, readToken, writeToken } from "../page-query.ts";
+import { writeObjectList } from "../object-list.ts";
+import {
+  decodeContinuationToken,
+  encodeContinuationToken,
+  type NameEncoding,
+  parseEncodingType,
+  parseNumberParam,
+} from "../page-query.ts";
 import type { XmlFields } from "../xml.ts";
 
-const maxKeysOfPage = 1000;
+const maxKeysPerPage = 1000;
 
 /** What all lists have in common. */
-export interface Wanted extends NameEncoding {
+export interface ListParams extends NameEncoding {
   readonly prefix: string;
   readonly delimiter: string | undefined;
   readonly maxKeys: number;
@@ -24,43 +30,43 @@ export interface Wanted extends NameEncoding {
 /** ListObjectsV2 */
 export async function listObjectsV2(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query } = exchange;
-  const wanted = wantedBy(query);
+  const params = parseListParams(query);
   const token = query.get("continuation-token");
   const startAfter = query.get("start-after");
-  const after = token === undefined || token === "" ? startAfter : readToken(token);
-  const page = await listPage(options, exchange, wanted, after);
+  const after = token === undefined || token === "" ? startAfter : decodeContinuationToken(token);
+  const page = await listPage(options, exchange, params, after);
   sendList(
     options,
     exchange,
     page,
-    wanted,
+    params,
     { withOwner: query.get("fetch-owner") === "true" },
     {
       KeyCount: page.records.length + page.prefixes.length,
       ContinuationToken: token,
-      NextContinuationToken: page.next === undefined ? undefined : writeToken(keyOf(exchange, page.next)),
-      StartAfter: startAfter === undefined ? undefined : wanted.encode(startAfter),
+      NextContinuationToken: page.next === undefined ? undefined : encodeContinuationToken(keyOf(exchange, page.next)),
+      StartAfter: startAfter === undefined ? undefined : params.encode(startAfter),
     },
   );
 }
 
 /** ListObjects, as older clients ask for it. */
 export async function listObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const wanted = wantedBy(exchange.query);
+  const params = parseListParams(exchange.query);
   const marker = exchange.query.get("marker") ?? "";
-  const page = await listPage(options, exchange, wanted, marker === "" ? undefined : marker);
+  const page = await listPage(options, exchange, params, marker === "" ? undefined : marker);
   // Without a delimiter the last key stands for it; some clients look for this element all the same.
-  const next = page.next === undefined ? undefined : wanted.encode(keyOf(exchange, page.next));
-  const fields = { Marker: wanted.encode(marker), NextMarker: next };
-  sendList(options, exchange, page, wanted, { withOwner: true }, fields);
+  const next = page.next === undefined ? undefined : params.encode(keyOf(exchange, page.next));
+  const fields = { Marker: params.encode(marker), NextMarker: next };
+  sendList(options, exchange, page, params, { withOwner: true }, fields);
 }
 
-export function wantedBy(query: ReadonlyMap<string, string>): Wanted {
+export function parseListParams(query: ReadonlyMap<string, string>): ListParams {
   return {
     prefix: query.get("prefix") ?? "",
     delimiter: query.get("delimiter") || undefined,
-    maxKeys: Math.min(numberIn(query, "max-keys", maxKeysOfPage), maxKeysOfPage),
-    ...encodingIn(query),
+    maxKeys: Math.min(parseNumberParam(query, "max-keys", maxKeysPerPage), maxKeysPerPage),
+    ...parseEncodingType(query),
     withMetadata: query.get("metadata") === "true",
   };
 }
@@ -68,54 +74,56 @@ export function wantedBy(query: ReadonlyMap<string, string>): Wanted {
 async function listPage(
   options: S3Options,
   exchange: S3Exchange,
-  wanted: Wanted,
+  params: ListParams,
   after: string | undefined,
 ): Promise<ListPage> {
-  const { prefix, delimiter, maxKeys } = wanted;
+  const { prefix, delimiter, maxKeys } = params;
   const { grant, bucket, response } = exchange;
   const bucketPrefix = prefixOf(bucket);
   const page =
     maxKeys === 0
       ? { records: [], prefixes: [], next: undefined }
-      : await options.depot.list({
+      : await options.service.list({
           grant,
           prefix: bucketPrefix + prefix,
           delimiter,
           // The empty file that marks the bucket has this very name, and is no object of it.
           after:
-            bucketPrefix === "" && after === undefined ? undefined : bucketPrefix + afterGroup(after ?? "", wanted),
+            bucketPrefix === "" && after === undefined
+              ? undefined
+              : bucketPrefix + truncateToCommonPrefix(after ?? "", params),
           limit: maxKeys,
-          hasLeft: () => response.destroyed,
+          isAborted: () => response.destroyed,
         });
   if (page.records.length === 0 && page.prefixes.length === 0) await requireBucket(options, exchange);
   return page;
 }
 
 /** A group of keys is listed before each of them, so who goes on from one has seen it. */
-function afterGroup(after: string, { prefix, delimiter }: Wanted): string {
-  const at = delimiter === undefined || !after.startsWith(prefix) ? -1 : after.indexOf(delimiter, prefix.length);
-  return at === -1 ? after : after.slice(0, at + (delimiter ?? "").length);
+function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListParams): string {
+  const index = delimiter === undefined || !after.startsWith(prefix) ? -1 : after.indexOf(delimiter, prefix.length);
+  return index === -1 ? after : after.slice(0, index + (delimiter ?? "").length);
 }
 
 function sendList(
   { defaultReplicas }: S3Options,
   exchange: S3Exchange,
   page: ListPage,
-  wanted: Wanted,
+  params: ListParams,
   { withOwner }: { readonly withOwner: boolean },
   fields: XmlFields,
 ): void {
   const { grant, bucket } = exchange;
-  const { escaping, withMetadata } = wanted;
-  const isOwn = grant.everyone === undefined;
-  const body = objectList({
+  const { escaping, withMetadata } = params;
+  const isOwner = grant.anonymous === undefined;
+  const body = writeObjectList({
     root: "ListBucketResult",
-    before: { ...headOf(exchange, wanted, page.next !== undefined), ...fields },
-    behind: groupsOf(exchange, wanted, page.prefixes),
+    before: { ...commonListFields(exchange, params, page.next !== undefined), ...fields },
+    after: commonPrefixFields(exchange, params, page.prefixes),
     objects: page.records,
-    more: { Owner: withOwner && isOwn ? ownerOf(grant) : undefined },
-    withMetadata: withMetadata && isOwn,
-    keyAt: Buffer.byteLength(prefixOf(bucket)),
+    extraFields: { Owner: withOwner && isOwner ? ownerOf(grant) : undefined },
+    withMetadata: withMetadata && isOwner,
+    keyOffset: Buffer.byteLength(prefixOf(bucket)),
     escaping,
     defaultReplicas,
   });
@@ -123,10 +131,10 @@ function sendList(
 }
 
 /** What each list repeats of its request. */
-export function headOf({ grant, bucket }: S3Exchange, wanted: Wanted, IsTruncated: boolean): XmlFields {
-  const { prefix, delimiter, maxKeys, encode, encodingType } = wanted;
+export function commonListFields({ grant, bucket }: S3Exchange, params: ListParams, IsTruncated: boolean): XmlFields {
+  const { prefix, delimiter, maxKeys, encode, encodingType } = params;
   return {
-    Name: grant.everyone?.name ?? bucket,
+    Name: grant.anonymous?.name ?? bucket,
     Prefix: encode(prefix),
     Delimiter: delimiter === undefined ? undefined : encode(delimiter),
     MaxKeys: maxKeys,
@@ -135,12 +143,16 @@ export function headOf({ grant, bucket }: S3Exchange, wanted: Wanted, IsTruncate
   };
 }
 
-export function groupsOf(exchange: S3Exchange, { encode }: Wanted, prefixes: readonly string[]): XmlFields {
+export function commonPrefixFields(
+  exchange: S3Exchange,
+  { encode }: ListParams,
+  prefixes: readonly string[],
+): XmlFields {
   return { CommonPrefixes: prefixes.map((name) => ({ Prefix: encode(keyOf(exchange, name)) })) };
 }
 
 export function lastModified(record: FileRecord): string {
-  return isoTime(wholeSecondMs(modifiedAtOf(record)));
+  return isoTime(floorToSecondMs(modifiedAtOf(record)));
 }
 
 export function keyOf({ bucket }: S3Exchange, name: string): string {

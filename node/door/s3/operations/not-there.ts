@@ -1,4 +1,4 @@
-import { sendNothing, sendXml } from "../answer.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { type S3Code, S3Error } from "../errors.ts";
 import { type Operation, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import type { XmlFields } from "../xml.ts";
@@ -6,7 +6,7 @@ import type { XmlFields } from "../xml.ts";
 // What deposito does not have answers as S3 does where it was never set, so that clients go on.
 
 /** A setting of a bucket that was not made. */
-export function unset(root: string, fields: XmlFields = {}): Operation {
+export function getDefaultSetting(root: string, fields: XmlFields = {}): Operation {
   return async (options, exchange) => {
     await requireBucket(options, exchange);
     sendXml(exchange, root, fields);
@@ -14,7 +14,7 @@ export function unset(root: string, fields: XmlFields = {}): Operation {
 }
 
 /** A configuration that a bucket lacks, in S3's own words. */
-export function missing(code: S3Code, message: string): Operation {
+export function getMissingSetting(code: S3Code, message: string): Operation {
   return async (options, exchange) => {
     await requireBucket(options, exchange);
     throw new S3Error(code, message, { BucketName: exchange.bucket });
@@ -22,7 +22,7 @@ export function missing(code: S3Code, message: string): Operation {
 }
 
 /** Taking away what was never there. */
-export async function nothingToRemove(options: S3Options, exchange: S3Exchange): Promise<void> {
+export async function deleteMissingSetting(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  sendNothing(exchange, 204);
+  sendEmpty(exchange, 204);
 }

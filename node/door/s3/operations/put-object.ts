@@ -1,56 +1,56 @@
 import { fileBody } from "../../file-body.ts";
-import { sendNothing } from "../answer.ts";
-import { objectTerms } from "../attributes.ts";
-import { checksumField } from "../checksums.ts";
+import { sendEmpty } from "../answer.ts";
+import { parseObjectMetadata } from "../attributes.ts";
+import { checksumHeader } from "../checksums.ts";
 import { writeConditions } from "../conditions.ts";
-import { fileNameOf, refusalOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { askedOnce } from "../invocation.ts";
-import { digestsBeside, ObjectBody } from "../object-body.ts";
-import { tagOf } from "../object-facts.ts";
-import { versionIdFields } from "../object-version.ts";
-import { expirationFields } from "./bucket-lifecycle.ts";
+import { fileNameOf, refineIfMatchError, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { idempotentContext } from "../invocation.ts";
+import { extraDigests, ObjectBody } from "../object-body.ts";
+import { etagOf } from "../object-facts.ts";
+import { versionIdHeaders } from "../object-version.ts";
+import { expirationHeaders } from "./bucket-lifecycle.ts";
 
 /** PutObject. */
 export async function putObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, payload, signing } = exchange;
   const { headers } = request;
   const name = fileNameOf(exchange);
-  const asked = askedOnce(exchange, { name, verb: "deposit", isOfItsBytes: true });
+  const context = idempotentContext(exchange, { name, operation: "deposit", isIdentifiedByBytes: true });
   await requireBucket(options, exchange).catch(async (missing: unknown) => {
     // What an earlier attempt has deposited may have been taken away since, and its bucket with it.
-    if ((await options.depot.formerDeposit({ name, ...asked })) === undefined) throw missing;
+    if ((await options.service.storedDeposit({ name, ...context })) === undefined) throw missing;
   });
-  const beganMs = options.clock.monotonicMs();
-  const sent = fileBody(options, exchange, digestsBeside(headers));
-  const body = new ObjectBody({ headers, payload, signing, bytes: sent });
-  const terms = objectTerms(headers, options.settings);
+  const startMs = options.clock.monotonicMs();
+  const requestBody = fileBody(options, exchange, extraDigests(headers));
+  const body = new ObjectBody({ headers, payload, signing, bytes: requestBody });
+  const metadata = parseObjectMetadata(headers, options.settings);
   try {
-    const { record } = await options.depot.deposit({
+    const { record } = await options.service.deposit({
       name,
       body,
       declaredBytes: body.sizeBytes,
       declaredSha256: body.sha256,
-      terms,
-      found: () => body.found,
+      metadata,
+      computedAttributes: () => body.computedAttributes,
       preconditions: await writeConditions(options, exchange),
       isNewVersion: true,
-      bodyAwaited: false,
-      ...asked,
-      wantBody: () => sent.want(),
+      expectsContinue: false,
+      ...context,
+      requestBody: () => requestBody.sendContinue(),
     });
-    options.tally.deposited(options.clock.monotonicMs() - beganMs - sent.awaitedMs);
+    options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
     const checksum = record.attributes?.checksum; // of a repeated request the body is not read
-    sendNothing(exchange, 200, {
-      ETag: `"${tagOf(record)}"`,
-      ...expirationFields(options, record),
-      ...versionIdFields(options, exchange, record),
+    sendEmpty(exchange, 200, {
+      ETag: `"${etagOf(record)}"`,
+      ...expirationHeaders(options, record),
+      ...versionIdHeaders(options, exchange, record),
       ...(checksum === undefined
         ? {}
-        : { [checksumField(checksum.algorithm)]: checksum.value, "x-amz-checksum-type": "FULL_OBJECT" }),
+        : { [checksumHeader(checksum.algorithm)]: checksum.value, "x-amz-checksum-type": "FULL_OBJECT" }),
     });
   } catch (error) {
-    throw await refusalOf(options, exchange, error);
+    throw await refineIfMatchError(options, exchange, error);
   } finally {
-    options.requests.fileBytes("in", sent.receivedBytes);
+    options.httpMetrics.countFileBytes("in", requestBody.receivedBytes);
   }
 }

@@ -1,20 +1,27 @@
 import type { Retention } from "../../../catalog/attributes.ts";
 import { versionIdOf } from "../../../depot/history/version-id.ts";
-import { sendNothing, sendXml } from "../answer.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { noSuchVersion, S3Error } from "../errors.ts";
-import { requireBucket, type S3Exchange, type S3Options, soughtNameOf } from "../exchange.ts";
-import { askedOnce } from "../invocation.ts";
-import { insteadOfEventHolds, type Lock, mayShorten, modeOf, requireLocks, timeOf } from "../object-lock.ts";
-import { recordAsked, versionIn } from "../object-version.ts";
+import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { idempotentContext } from "../invocation.ts";
+import {
+  bypassesGovernance,
+  eventHoldAdvice,
+  type Lock,
+  parseIsoTime,
+  parseLockMode,
+  requireObjectLock,
+} from "../object-lock.ts";
+import { requestedRecord, requireVersionId } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { mayChangeObject } from "../rights.ts";
+import { requireChangeObject } from "../rights.ts";
 import { documentShape, type Parsed, text, unsupported } from "../xml-shape.ts";
 
 const retentionDocument = documentShape("Retention", {
   Mode: text(),
   RetainUntilDate: text(),
-  EventHold: unsupported(insteadOfEventHolds, ["", "OFF"]),
-  EventHoldDuration: unsupported(insteadOfEventHolds),
+  EventHold: unsupported(eventHoldAdvice, ["", "OFF"]),
+  EventHoldDuration: unsupported(eventHoldAdvice),
 });
 const legalHoldDocument = documentShape("LegalHold", { Status: text() });
 
@@ -35,22 +42,22 @@ export async function getLegalHold(options: S3Options, exchange: S3Exchange): Pr
 
 async function lockOf(options: S3Options, exchange: S3Exchange): Promise<Lock> {
   await requireBucket(options, exchange);
-  requireLocks(options, exchange);
-  return (await recordAsked(options, exchange)).attributes ?? {};
+  requireObjectLock(options, exchange);
+  return (await requestedRecord(options, exchange)).attributes ?? {};
 }
 
 /** PutObjectRetention. Without a mode and a time it takes the retention away. */
 export async function putRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const retention = retentionIn(await readDocument(options, exchange, retentionDocument, mayChangeObject));
+  const retention = parseRetention(await readDocument(options, exchange, retentionDocument, requireChangeObject));
   await requireBucket(options, exchange);
-  requireLocks(options, exchange, retention);
+  requireObjectLock(options, exchange, retention);
   await changeLock(options, exchange, { retention: retention ?? { mode: "governance", until: 0 } });
 }
 
 /** @throws {S3Error} `MalformedXML` */
-function retentionIn({ Mode, RetainUntilDate }: Parsed<typeof retentionDocument>): Retention | undefined {
+function parseRetention({ Mode, RetainUntilDate }: Parsed<typeof retentionDocument>): Retention | undefined {
   if (!Mode && !RetainUntilDate) return undefined;
-  const [mode, until] = [modeOf(Mode), timeOf(RetainUntilDate)];
+  const [mode, until] = [parseLockMode(Mode), parseIsoTime(RetainUntilDate)];
   if (mode === undefined || until === undefined)
     throw new S3Error("MalformedXML", "Mode must be GOVERNANCE or COMPLIANCE, and RetainUntilDate a time in ISO 8601");
   return { mode, until };
@@ -58,20 +65,26 @@ function retentionIn({ Mode, RetainUntilDate }: Parsed<typeof retentionDocument>
 
 /** PutObjectLegalHold */
 export async function putLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, mayChangeObject);
+  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, requireChangeObject);
   if (status !== "ON" && status !== "OFF") throw new S3Error("MalformedXML", "Status must be ON or OFF");
   await requireBucket(options, exchange);
-  requireLocks(options, exchange);
+  requireObjectLock(options, exchange);
   await changeLock(options, exchange, { isHeld: status === "ON" });
 }
 
 /** Of the very version that was asked for or is there now: the next one may have come since. */
 async function changeLock(options: S3Options, exchange: S3Exchange, attributes: Lock): Promise<void> {
-  const id = versionIn(versionIdOf(await recordAsked(options, exchange)));
+  const id = requireVersionId(versionIdOf(await requestedRecord(options, exchange)));
   if (id.type === "marker") throw noSuchVersion();
-  const name = soughtNameOf(exchange);
-  const asked = { ...askedOnce(exchange, { name, verb: "edit", said: attributes }), name, id };
-  if ((await options.depot.versions.s3.edit({ ...asked, mayShorten: mayShorten(exchange), attributes })) === undefined)
+  const name = lookupNameOf(exchange);
+  const context = { ...idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes }), name, id };
+  if (
+    (await options.service.versions.s3.edit({
+      ...context,
+      bypassesGovernance: bypassesGovernance(exchange),
+      attributes,
+    })) === undefined
+  )
     throw noSuchVersion();
-  sendNothing(exchange, 200);
+  sendEmpty(exchange, 200);
 }

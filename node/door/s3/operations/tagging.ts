@@ -1,12 +1,12 @@
 import type { OutgoingHttpHeaders } from "node:http";
-import { sendNothing, sendXml } from "../answer.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
 import { checkTags } from "../attributes.ts";
 import { changeSettings, readSettings, removeSetting } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
-import { changeAsked, recordAsked, versionIdFields } from "../object-version.ts";
+import { editRequestedVersion, requestedRecord, versionIdHeaders } from "../object-version.ts";
 import { readDocument } from "../read-document.ts";
-import { mayChangeBucket, mayChangeObject } from "../rights.ts";
+import { requireChangeBucket, requireChangeObject } from "../rights.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml-shape.ts";
 
 export type Tags = Readonly<Record<string, string>>;
@@ -19,27 +19,27 @@ export const taggingDocument = documentShape("Tagging", { TagSet: tagSet });
 /** GetObjectTagging */
 export async function getTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const record = await recordAsked(options, exchange);
-  sendTags(exchange, record.attributes?.tags ?? {}, versionIdFields(options, exchange, record));
+  const record = await requestedRecord(options, exchange);
+  sendTags(exchange, record.attributes?.tags ?? {}, versionIdHeaders(options, exchange, record));
 }
 
-function sendTags(exchange: S3Exchange, all: Tags, headers: OutgoingHttpHeaders = {}): void {
-  const sorted = Object.entries(all).toSorted(([one], [other]) => (one < other ? -1 : 1));
+function sendTags(exchange: S3Exchange, tagMap: Tags, headers: OutgoingHttpHeaders = {}): void {
+  const sorted = Object.entries(tagMap).toSorted(([one], [other]) => (one < other ? -1 : 1));
   const tags = sorted.map(([Key, Value]) => ({ Key, Value }));
   sendXml(exchange, "Tagging", { TagSet: { Tag: tags } }, headers);
 }
 
 /** PutObjectTagging */
 export async function putTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { TagSet } = await readDocument(options, exchange, taggingDocument, mayChangeObject);
-  await changeTags(options, exchange, tagsOf(TagSet), 200);
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeObject);
+  await changeTags(options, exchange, parseTagSet(TagSet), 200);
 }
 
 /** @throws {S3Error} `InvalidTag` */
-export function tagsOf({ Tag = [] }: Parsed<typeof tagSet> = {}, of?: "bucket"): Tags {
+export function parseTagSet({ Tag = [] }: Parsed<typeof tagSet> = {}, target?: "bucket"): Tags {
   return checkTags(
     Tag.map(({ Key = "", Value = "" }) => [Key, Value]),
-    of,
+    target,
   );
 }
 
@@ -57,21 +57,21 @@ export async function getBucketTagging(options: S3Options, exchange: S3Exchange)
 
 /** PutBucketTagging */
 export async function putBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { TagSet } = await readDocument(options, exchange, taggingDocument, mayChangeBucket);
-  const tags = tagsOf(TagSet, "bucket");
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeBucket);
+  const tags = parseTagSet(TagSet, "bucket");
   await changeSettings(options, exchange, { tags: Object.keys(tags).length > 0 ? tags : null });
   // Not 204: MinIO's library for JavaScript accepts nothing else.
-  sendNothing(exchange, 200);
+  sendEmpty(exchange, 200);
 }
 
 /** DeleteBucketTagging */
 export async function deleteBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
   await removeSetting(options, exchange, "tags");
-  sendNothing(exchange, 204);
+  sendEmpty(exchange, 204);
 }
 
 async function changeTags(options: S3Options, exchange: S3Exchange, tags: Tags, status: number): Promise<void> {
   await requireBucket(options, exchange);
-  const record = await changeAsked(options, exchange, { tags });
-  sendNothing(exchange, status, versionIdFields(options, exchange, record));
+  const record = await editRequestedVersion(options, exchange, { tags });
+  sendEmpty(exchange, status, versionIdHeaders(options, exchange, record));
 }

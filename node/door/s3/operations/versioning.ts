@@ -1,52 +1,53 @@
 import type { VersioningChange } from "../../../depot/folders/buckets.ts";
-import { sendNothing, sendXml } from "../answer.ts";
-import { changeSettings, readSettings, requireOwnBucket } from "../bucket-settings.ts";
+import { sendEmpty, sendXml } from "../answer.ts";
+import { changeSettings, readSettings, requireRealBucket } from "../bucket-settings.ts";
 import { S3Error } from "../errors.ts";
-import { prefixOf, type S3Exchange, type S3Options, wholeDepot } from "../exchange.ts";
-import { setOnce } from "../invocation.ts";
+import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { idempotentBucketContext } from "../invocation.ts";
 import { readDocument } from "../read-document.ts";
-import { mayChangeBucket } from "../rights.ts";
+import { requireChangeBucket } from "../rights.ts";
 import { documentShape, text, unsupported } from "../xml-shape.ts";
 
 const mfaDelete = unsupported("use an add-only key", ["", "Disabled"]);
-const wholeBucket = "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
+const wholeBucketAdvice =
+  "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
 const versioningDocument = documentShape("VersioningConfiguration", {
   Status: text(),
   MfaDelete: mfaDelete,
   // The rest is MinIO's: some of its libraries use this spelling.
   MFADelete: mfaDelete,
-  ExcludedPrefixes: unsupported(wholeBucket),
-  ExcludeFolders: unsupported(wholeBucket, ["", "false"]),
+  ExcludedPrefixes: unsupported(wholeBucketAdvice),
+  ExcludeFolders: unsupported(wholeBucketAdvice, ["", "false"]),
   PurgeOnDelete: unsupported("delete versions by their ids", ["", "false"]),
 });
 
 /** GetBucketVersioning */
 export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { isSuspended } = await readSettings(options, exchange);
-  const setting = settingOf(options, exchange) ?? (isSuspended && "suspended");
-  sendXml(exchange, "VersioningConfiguration", { Status: setting && statusOf[setting] });
+  const setting = versioningOf(options, exchange) ?? (isSuspended && "suspended");
+  sendXml(exchange, "VersioningConfiguration", { Status: setting && statusBySetting[setting] });
 }
 
-const statusOf = { enabled: "Enabled", suspended: "Suspended" } as const;
+const statusBySetting = { enabled: "Enabled", suspended: "Suspended" } as const;
 
-function settingOf({ depot }: S3Options, { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">) {
-  return bucket === wholeDepot ? undefined : depot.versions.s3.setting(grant, prefixOf(bucket));
+function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">) {
+  return bucket === allFilesBucket ? undefined : service.versions.s3.versioning(grant, prefixOf(bucket));
 }
 
 /** PutBucketVersioning: a rule of the bucket's folder. */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Status: status } = await readDocument(options, exchange, versioningDocument, mayChangeBucket);
+  const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucket);
   if (status !== "Enabled" && status !== "Suspended")
     throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
   const s3Versions = status === "Enabled" ? "enabled" : "suspended";
-  if (s3Versions === "suspended" && settingOf(options, exchange) === undefined)
+  if (s3Versions === "suspended" && versioningOf(options, exchange) === undefined)
     await changeSettings(options, exchange, { isSuspended: true });
   else if (!(await changeVersioning(options, exchange, { s3Versions })))
     throw new S3Error(
       "InvalidBucketState",
       "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.",
     );
-  sendNothing(exchange, 200);
+  sendEmpty(exchange, 200);
 }
 
 /** False: refused, since object lock needs versioning to be enabled. */
@@ -56,6 +57,11 @@ export async function changeVersioning(
   change: VersioningChange,
 ): Promise<boolean> {
   const { bucket, grant } = exchange;
-  await requireOwnBucket(options, exchange);
-  return await options.depot.buckets.setVersioning(grant, prefixOf(bucket), change, setOnce(exchange, change));
+  await requireRealBucket(options, exchange);
+  return await options.service.buckets.setVersioning(
+    grant,
+    prefixOf(bucket),
+    change,
+    idempotentBucketContext(exchange, change),
+  );
 }

@@ -4,14 +4,20 @@
  */
 import type { Exchange } from "../../exchange.ts";
 import { parseQuery } from "../../target.ts";
-import { isOverride } from "../operations/get-object.ts";
+import { isResponseOverride } from "../operations/get-object.ts";
 import { isSubresource } from "../operations.ts";
 
 /** Parameters of a list that no page is likely to have. */
-const listOnly = ["list-type", "delimiter", "max-keys", "encoding-type", "continuation-token", "start-after"];
+const listOnlyParameters = ["list-type", "delimiter", "max-keys", "encoding-type", "continuation-token", "start-after"];
 /** Those that are everyday words too. */
-const listOrPage = ["prefix", "marker"];
-const withValue: ReadonlySet<string> = new Set([...listOnly, ...listOrPage, "versionId", "partNumber", "uploadId"]);
+const ambiguousParameters = ["prefix", "marker"];
+const valueParameters: ReadonlySet<string> = new Set([
+  ...listOnlyParameters,
+  ...ambiguousParameters,
+  "versionId",
+  "partNumber",
+  "uploadId",
+]);
 
 /** Whether a request carries no signature of any kind. */
 export function isUnsigned({ request, target }: Pick<Exchange, "request" | "target">): boolean {
@@ -22,14 +28,14 @@ export function isUnsigned({ request, target }: Pick<Exchange, "request" | "targ
 }
 
 /** S3's own parameters in a query. @throws {DepositoError} `invalid-query`: one of these is repeated or malformed */
-export function s3ParametersIn(query: string): ReadonlyMap<string, string> {
+export function parseS3Parameters(query: string): ReadonlyMap<string, string> {
   const pairs = query.split("&").filter((pair) => [...new URLSearchParams(pair)].some(isS3Parameter));
   return parseQuery(pairs.join("&"));
 }
 
 function isS3Parameter([name, value]: readonly [string, string]): boolean {
   if (name === "list-type") return value === "2";
-  return withValue.has(name) || isOverride(name) || (value === "" && name !== "" && isSubresource(name));
+  return valueParameters.has(name) || isResponseOverride(name) || (value === "" && name !== "" && isSubresource(name));
 }
 
 /**
@@ -38,5 +44,5 @@ function isS3Parameter([name, value]: readonly [string, string]): boolean {
  */
 export function wantsList(query: ReadonlyMap<string, string>, isListable: boolean): boolean {
   const has = (name: string): boolean => query.has(name);
-  return listOnly.some(has) || (isListable && listOrPage.some(has));
+  return listOnlyParameters.some(has) || (isListable && ambiguousParameters.some(has));
 }
